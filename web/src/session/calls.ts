@@ -1,13 +1,13 @@
-// Calls over the session. Each is repeated until its outcome is known, over lost connections as well: reading twice does no harm, and
-// whatever changes something carries a request id.
+// Calls over the session. Each call is retried until its outcome is known, even across reconnects. That is safe,
+// because reads are idempotent and every change carries a request id.
 import type { ConnectRequestJson, ReplyJson } from '../gen/hansard/v1/session_pb.ts';
 import { ALONE, type Fault, faultOf, isPassing, NOTICE, Refused, UNAUTHENTICATED } from './fault.ts';
 
-/** The router takes 64. */
+/** The router's limit is 64. */
 const UNDER_WAY = 48;
-/** What may be answered as of an earlier time, where a room can't be reached. */
+/** Methods that accept a stale response if a room is unreachable. */
 const OF_ROOMS = /\/(GetRoom|SyncRooms|List(?:Rooms|Members|History|Unread|Thread|Pins|Mentions|Inbox|Saved))$/;
-/** What was written waits for the line, however long that takes. */
+/** Messages and edits are retried for as long as a network partition lasts. */
 const WRITTEN = /\/(Send|Edit)Message$/;
 
 interface Waiting {
@@ -16,10 +16,10 @@ interface Waiting {
   resolve(body: never): void;
   reject(why: Refused): void;
   tries: number;
-  /** It is not tried again where nobody answers it now. */
+  /** Fail on a transient error instead of retrying. */
   once: boolean;
   onRetry: ((fault: Fault) => void) | undefined;
-  /** The field of `ReadAsOf` in which it went last. */
+  /** The `ReadAsOf` field that wrapped the last attempt, if any. */
   read?: string | undefined;
 }
 
@@ -27,19 +27,19 @@ export class Calls {
   private last = 0;
   private readonly underWay = new Map<string, Waiting>();
   private readonly queue: Waiting[] = [];
-  /** What is tried again in a moment. */
+  /** Calls that are waiting for their retry delay. */
   private readonly resting = new Set<Waiting>();
   private up = false;
-  /** Is told of each answer that is as of an earlier time. Without it none is taken. */
+  /** Called for each stale response. If it is not set, stale responses are not requested. */
   onOld: (() => void) | undefined;
 
   constructor(
     private readonly say: (frame: ConnectRequestJson) => boolean,
-    /** A notice waits for the person's yes, and the calls for that. */
+    /** Called when the user must accept a notice. Calls wait until then. */
     private readonly halted: () => void,
   ) {}
 
-  /** `method` such as `RoomService/GetRoom`; the answer is the response message. */
+  /** Calls a method such as `RoomService/GetRoom`, and resolves to its response message. */
   call<Answer>(method: string, body: object, once = false, onRetry?: Waiting['onRetry']): Promise<Answer> {
     return new Promise((resolve, reject) => {
       this.queue.push({ method, body, resolve, reject, tries: 0, once, onRetry });
@@ -47,20 +47,20 @@ export class Calls {
     });
   }
 
-  /** The session stands. */
+  /** Starts sending calls once the session is up. */
   begin(): void {
     this.up = true;
     this.next();
   }
 
-  /** The session is gone, and what is unanswered with it: it goes first when there is a new one. */
+  /** Called when the session ends. Calls in flight are queued at the front for the next session. */
   pause(): void {
     this.up = false;
     this.queue.unshift(...this.underWay.values());
     this.underWay.clear();
   }
 
-  /** Whoever has asked is not signed in any more. */
+  /** Rejects all calls, because their user is no longer signed in. */
   refuseAll(fault: Fault): void {
     this.pause();
     for (const waiting of [...this.queue.splice(0), ...this.resting]) waiting.reject(new Refused(fault));
@@ -86,7 +86,7 @@ export class Calls {
       this.queue.unshift(waiting);
       return this.halted();
     }
-    // Only a first try is known to have done nothing.
+    // Only a refused first attempt is known to have had no effect.
     const isCutOff = fault.reason === ALONE && !waiting.tries && !WRITTEN.test(waiting.method);
     if ((waiting.once || isCutOff || !isPassing(fault)) && fault.code !== UNAUTHENTICATED)
       return waiting.reject(new Refused(fault));

@@ -1,25 +1,25 @@
-// What a google.rpc.Status means for whoever sent the request.
+// Interprets a `google.rpc.Status` for the sender of a request.
 import type { StatusJson } from '../gen/google/rpc/status_pb.ts';
 
 export interface Fault {
   code: number;
-  /** The stable reason, such as `NOT_MEMBER`; empty where something before the routers answered. */
+  /** The stable reason, such as `NOT_MEMBER`. Empty if the response came from a proxy in front of the routers. */
   reason: string;
   message: string;
-  /** What the rule that refuses says to whoever wrote it. */
+  /** The note of the policy rule that refused the request. */
   note?: string;
-  /** Milliseconds after which trying again makes sense. */
+  /** The delay before a retry, in milliseconds. */
   after?: number;
 }
 
-/** The outcome is unknown: the same request goes again, with the same id. */
+/** The codes for an unknown outcome. The request is retried with the same id. */
 const UNKNOWN = new Set([1, 2, 4, 10, 13, 14]);
 const RESOURCE_EXHAUSTED = 8;
 export const PERMISSION_DENIED = 7;
 export const UNAUTHENTICATED = 16;
-/** The reason by which a router says that the person has to accept a notice first. */
+/** The user must accept a notice first. */
 export const NOTICE = 'NOTICE_NOT_ACCEPTED';
-/** And that its office is cut off from what a call needs. */
+/** The router's office is isolated, and cannot reach the shard that the call needs. */
 export const ALONE = 'OFFICE_ALONE';
 
 export function faultOf(status: StatusJson | undefined): Fault {
@@ -33,19 +33,19 @@ export function faultOf(status: StatusJson | undefined): Fault {
   return fault;
 }
 
-/** Whether the same request is to be sent again; else it was refused for good. */
+/** Whether the same request should be retried. Otherwise it was permanently refused. */
 export function isPassing(fault: Fault): boolean {
   return UNKNOWN.has(fault.code) || (fault.code === RESOURCE_EXHAUSTED && fault.after !== undefined);
 }
 
-/** A ProtoJSON duration, such as `0.350s`. */
+/** Converts a ProtoJSON duration, such as `0.350s`, to milliseconds. */
 export function milliseconds(duration: string | undefined): number {
   return duration ? Number.parseFloat(duration) * 1000 : 0;
 }
 
-/** The rules want to know whether it is meant: it goes through with a yes. */
+/** The policy requires confirmation. The request succeeds if it is resent as confirmed. */
 export const CONFIRM = 'CONFIRM';
-/** Somebody looks at it first; it is not lost, and comes by itself once they let it through. */
+/** The message is held for review. It is delivered automatically once a reviewer releases it. */
 export const HELD = 'HELD_FOR_REVIEW';
 
 export class Refused extends Error {

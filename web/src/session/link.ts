@@ -1,33 +1,33 @@
-// One session at a time with some router: dials, says hello, pings, and comes back after whatever ends it.
+// Maintains one WebSocket session with a router: connects, sends `hello`, pings, and reconnects after any failure.
 import type { ConnectRequestJson, ConnectResponseJson, WelcomeJson } from '../gen/hansard/v1/session_pb.ts';
 import { clusterNow } from '../shared/clock.ts';
 import { type Fault, faultOf, milliseconds, NOTICE, PERMISSION_DENIED, UNAUTHENTICATED } from './fault.ts';
 
-/** What a dial and its hello may take. A browser tells of a blocked address by silence alone. */
+/** The timeout for connecting and for the `welcome`. A blocked address causes no error in a browser, only silence. */
 const DIAL_MS = 8000;
-/** How soon a router that lives answers, when the machine wakes up. */
+/** The timeout for a ping after the machine wakes up. */
 const ANSWER_MS = 4000;
 const LONGEST_WAIT_MS = 8000;
-/** The session ends with its token: a new one begins so much earlier. */
+/** A session ends when its token expires, so it is renewed this much earlier. */
 const BEFORE_END_MS = 60_000;
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-/** A token, or why there is none: nobody is signed in, nobody answers, or this is no place for whoever is signed in. */
+/** A token, or why there is none: the user is signed out, no router responds, or this router refuses the user. */
 export type Token = { token: string } | { fault: Fault } | 'signed-out' | 'unreachable';
 
 export interface LinkEvents {
   up(welcome: WelcomeJson): void;
   frame(frame: ConnectResponseJson): void;
   down(): void;
-  /** Nobody is signed in any more: `begin` goes on after a new sign-in. */
+  /** The user is no longer signed in. Call `begin` after the next sign-in. */
   signedOut(fault?: Fault): void;
-  /** A notice waits for the person's yes: `begin` goes on after it. */
+  /** The user must accept a notice. Call `begin` afterwards. */
   halted(): void;
 }
 
 export class Link {
   private socket: WebSocket | undefined;
-  /** The page's own router, then the others, those of its site first. */
+  /** The page's own router first, then the other routers of its site, then the rest. */
   private addresses: string[];
   private current = 0;
   private standing = false;
@@ -71,7 +71,7 @@ export class Link {
     return true;
   }
 
-  /** The network or the machine has come back: looks at once instead of waiting. */
+  /** Called when the network returns or the machine wakes up. Checks the connection or reconnects immediately. */
   wake(): void {
     if (this.ended) return;
     if (this.standing) {
@@ -122,7 +122,7 @@ export class Link {
       if (fault.reason === NOTICE) return this.on.halted();
       if (fault.code === PERMISSION_DENIED) return this.leave(fault);
       if (fault.code === UNAUTHENTICATED) {
-        // A new token may do; if that is refused as well, somebody has to sign in.
+        // Try a new token. If that is refused too, the user must sign in.
         if (this.refusedToken) return this.leave(fault);
         this.refusedToken = true;
       }
@@ -157,7 +157,7 @@ export class Link {
     this.say({ ping: { nonce: String(++this.nonce) } });
   }
 
-  /** Ends the session unless something is heard in time; pings in between. */
+  /** Drops the session unless a frame arrives within the timeout, and sends pings in the meantime. */
   private listenFor(most: number): void {
     clearTimeout(this.silence);
     const until = Date.now() + most;
@@ -169,7 +169,10 @@ export class Link {
     this.silence = setTimeout(look, Math.min(this.pingMs * 0.9, most));
   }
 
-  /** Goes on at the same address, or elsewhere: at the next one, or, after a session away from home, at home again. */
+  /**
+   * Drops the session and reconnects. With `elsewhere`, uses the next address, or the page's own router after a session
+   * with another router.
+   */
   private lost(wait: number, elsewhere = true): void {
     const goesHome = this.standing && this.current > 0;
     this.drop();

@@ -1,4 +1,4 @@
-// What was written and is not on the record yet: sent in the order of writing, one at a time in each room, until its outcome is known.
+// The outbox of uncommitted changes. They are sent in order, one at a time per room, until their outcome is known.
 
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import { drawId } from '../shared/id.ts';
@@ -16,12 +16,12 @@ const KINDS: Record<string, string> = {
 
 export class Outbox {
   private readonly entries = new Map<string, Unsent>();
-  /** What is on its way, by room. */
+  /** The request id in flight, by room. */
   private readonly underWay = new Map<string, string>();
 
   constructor(
     private readonly calls: Calls,
-    /** The newest seq of a room that pages have been told of. */
+    /** Returns the newest seq of a room that pages have received. */
     private readonly told: (room: string) => number,
     private readonly changed: () => void,
     private readonly provisional: Pick<Provisional, 'acknowledged' | 'restore'>,
@@ -32,7 +32,7 @@ export class Outbox {
   }
 
   async load(person: string): Promise<void> {
-    // A browser whose store is damaged has kept nothing.
+    // Treat damaged storage as empty.
     for (const unsent of await readUnsent(person).catch(() => [])) {
       if (unsent.keptSince) this.provisional.restore(unsent as Kept);
       else this.add(unsent);
@@ -46,12 +46,14 @@ export class Outbox {
     void this.next(unsent.room);
   }
 
-  /** Somebody gave up what was refused, or wrote it anew. */
+  /** Removes an entry, for example a refused change that the user discarded or replaced. */
   forget(id: string): void {
     if (this.entries.delete(id)) this.changed();
   }
 
-  /** Somebody else is here now. What a page has handed over before it was known who is here may be theirs. */
+  /**
+   * Removes other users' entries when the user changes. Entries added before the user was known may be the new user's.
+   */
   clear(person: string): void {
     for (const { id, person: writer, room } of this.entries.values()) {
       if (writer === person) continue;
@@ -61,7 +63,9 @@ export class Outbox {
     this.changed();
   }
 
-  /** An event is about to be shown: what it says of ours leaves the list in the same moment, even if the answer is still to come. */
+  /**
+   * Removes the entry that an event matches, even before its response arrives, so that the message is not shown twice.
+   */
   seen(event: EventJson, me: string): void {
     const room = event.room ?? '';
     const first = this.entries.get(this.underWay.get(room) ?? '');
@@ -83,7 +87,7 @@ export class Outbox {
     this.settle(room, Number(event.seq));
   }
 
-  /** Pages know the room up to here. */
+  /** Removes the committed entries up to a seq that pages have reached. */
   settle(room: string, seq: number): void {
     for (const unsent of this.entries.values()) {
       if (unsent.room === room && unsent.seq && unsent.seq <= seq) this.forget(unsent.id);
@@ -96,9 +100,9 @@ export class Outbox {
     if (!waiting) return;
     this.underWay.set(room, waiting.id);
     try {
-      // These two fields are the outbox's own: they ask for a call after this one, and for one before it.
+      // These two fields are for the outbox only. They request an extra call after and before this call.
       const { acknowledgeBy: _, cancels, ...fields } = waiting.body;
-      // If the scheduled message has gone out meanwhile, this is refused, and nothing is said twice.
+      // If the scheduled message has already been sent, this call is refused, so the message is not sent twice.
       if (cancels) await this.calls.call('MessageService/CancelScheduled', { ...cancels, room });
       const body = { ...fields, requestId: waiting.id, room };
       const { commit } = await this.calls.call<{ commit: CommitJson }>(waiting.method, body, false, ({ reason }) =>
@@ -110,7 +114,7 @@ export class Outbox {
       else this.replace({ ...waiting, seq });
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
-      // Whoever has to sign in again finds everything as it was.
+      // Keep the entry unchanged until the user has signed in again.
       if (error.fault.code === UNAUTHENTICATED) return;
       const refused = { ...waiting, refused: error.fault };
       await replaceUnsent(refused).catch(() => undefined);
@@ -122,13 +126,15 @@ export class Outbox {
     void this.next(room);
   }
 
-  /** It is on the record. If the store does not let go of it, it is sent again one day, and its id keeps it from arriving twice. */
+  /**
+   * Handles a committed change. If it cannot be removed from storage, it is resent later and deduplicated by its id.
+   */
   private async finish({ refused: _, ...sent }: Unsent, commit: CommitJson): Promise<void> {
     const { acknowledgeBy: due, cancels: _cancels, ...body } = sent.body;
     const keepOrDrop = (): Promise<void> => this.provisional.acknowledged({ ...sent, body }, commit);
     if (!due) return keepOrDrop();
     const { seq } = commit;
-    // The request takes the message's place in one write, so a reload finds the one or the other.
+    // The confirmation request replaces the message in one write, so that a reload finds exactly one of them.
     const ask = { ...sent, id: drawId(), method: 'MessageService/AskAcknowledgement', body: { seq, due }, files: [] };
     await Promise.allSettled([replaceUnsent(ask), keepOrDrop()]);
     this.add(ask);

@@ -9,7 +9,7 @@ import { isPassing, Refused } from './fault.ts';
 
 const FIRST_PAUSE_MS = 500;
 const LONGEST_PAUSE_MS = 8000;
-/** The most seqs in one CheckCommits. */
+/** The maximum number of seqs in one CheckCommits request. */
 const PAGE = 1000;
 /** Refusals which mean that there is nothing left to delete or remove. */
 const NOTHING_TO_REPEAT = /^(TARGET_|PERSON_NOT_MEMBER|ROOM_UNKNOWN)/;

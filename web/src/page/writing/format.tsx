@@ -1,4 +1,4 @@
-// Formatting for who knows no Markdown: buttons below the field, and above it the message as it will look.
+// Formatting for users who do not know Markdown: buttons below the composer, and a preview above it.
 
 import { signal } from '@preact/signals';
 import {
@@ -36,9 +36,9 @@ export interface FieldProps {
   field: { current: HTMLTextAreaElement | null };
 }
 
-/** By the letter of its key. */
+/** The marks by their shortcut key. */
 const MARKS: Record<string, string> = { b: '**', i: '_', e: '`' };
-/** Those in the menu. Others are coloured too, if one types their name behind the backticks. */
+/** The languages in the menu. Other languages are highlighted too if their name is typed after the backticks. */
 const LANGUAGES = ['Bash', 'C#', 'Go', 'Java', 'JavaScript', 'JSON', 'Python', 'Rust', 'SQL', 'XML', 'YAML'];
 
 /** Whether the buttons and the preview are shown. */
@@ -53,21 +53,21 @@ export function replaceIn(field: HTMLTextAreaElement, { from, to, text, select }
   if (select) field.setSelectionRange(from + select[0], from + select[1]);
 }
 
-/** Returns whether the letter has a mark. */
+/** Toggles the mark for a shortcut key. Returns whether the key has a mark. */
 export function formatByKey(field: HTMLTextAreaElement, letter: string): boolean {
   const mark = MARKS[letter];
   if (mark) replaceIn(field, toggleMark(field, mark));
   return Boolean(mark);
 }
 
-/** The field is not there yet when it is drawn together with these pieces. */
+/** Returns the field's element. The ref is still empty when these components first render together with the field. */
 function useField({ field }: FieldProps): HTMLTextAreaElement | null {
   const [element, setElement] = useState(field.current);
   useLayoutEffect(() => setElement(field.current));
   return element;
 }
 
-/** The field keeps the focus, and with it a phone its keyboard. */
+/** Keeps the focus in the field, so that a phone's keyboard stays open. */
 const keepFocus = (event: MouseEvent): void => event.preventDefault();
 
 export function FormatButton({ field }: FieldProps): VNode {
@@ -125,7 +125,7 @@ export function FormatBar(props: FieldProps): VNode | null {
     replaceIn(field, asBlock(field, '| ', `${column} 1`, ` | ${column} 2 |\n| --- | --- |\n| … | … |`));
   };
   const walk = (event: KeyboardEvent): void => {
-    // An open menu has its own keys.
+    // An open menu handles its own keys.
     if ((event.target as Element).parentElement === event.currentTarget)
       focusNext(event, event.currentTarget as Element, ':scope > button', true);
   };
@@ -166,14 +166,14 @@ export function FormatBar(props: FieldProps): VNode | null {
 }
 
 function LinkForm({ field }: { field: HTMLTextAreaElement }): VNode {
-  // The field loses its selection behind a dialog.
+  // Save the selection, because the field loses it while a dialog is open.
   const [{ from, to }] = useState({ from: field.selectionStart, to: field.selectionEnd });
   const [words, setWords] = useState(selectedIn(field));
   const [typed, setTyped] = useState('');
   const submit = (): string | undefined => {
     const address = safeLink(/^\w+:(?!\d)/.test(typed) ? typed : `https://${typed}`);
     if (!address) return t('format-bad-address');
-    // Behind a dialog the field can't take the focus.
+    // Close the dialog first, because the field cannot take the focus while it is open.
     closeDialog();
     field.setSelectionRange(from, to);
     insert(field, linkTo(address, words) + (selectedIn(field).endsWith(' ') ? ' ' : ''));
@@ -207,7 +207,7 @@ export function Preview({ draft, ...props }: FieldProps & { draft: string }): VN
   }, [field]);
   const box = useRef<HTMLElement>(null);
   useLayoutEffect(() => {
-    // Of a long text it shows about the part that is being written.
+    // Scroll a long preview to approximately the cursor's position.
     const { scrollHeight = 0, clientHeight = 0 } = box.current ?? {};
     if (field?.value)
       box.current?.scrollTo(0, ((scrollHeight - clientHeight) * field.selectionEnd) / field.value.length);

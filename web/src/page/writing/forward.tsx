@@ -1,4 +1,4 @@
-// Quoting and forwarding make ordinary messages, so the rules of the room that they go to hold for them.
+// Quoting and forwarding. Both send ordinary messages, so the rules of the target room apply.
 
 import { effect } from '@preact/signals';
 import { TriangleAlert } from 'lucide';
@@ -30,10 +30,10 @@ import { DialogForm, showDialog, useDraft } from './dialogs.tsx';
 import { pathOf } from './places.ts';
 
 const MOST_OFFERED = 8;
-/** A quote in the field leaves so much for the answer. */
+/** A quote in the composer leaves this many bytes for the reply. */
 const ANSWER_BYTES = 2000;
 
-/** A room, a person, or both where they have a direct room. */
+/** A room, a user, or both if a DM with that user exists. */
 interface Target {
   room?: string;
   person: string;
@@ -66,7 +66,7 @@ function Targets({ onPick }: { onPick: (target: Target) => void }): VNode {
   const fitting = rooms.value
     .filter(room => matches(titleOf(room), words) && mayPostIn(room.id))
     .sort((a, b) => b.active - a.active || b.created - a.created);
-  // Who types a name means the person before any group talk with them.
+  // For a typed name, rank the user above any group DM that includes them.
   const talks = fitting.filter(({ peers }) => words && peers);
   const own = fitting.filter(room => !talks.includes(room)).slice(0, MOST_OFFERED);
   const people = useFoundPeople(words, MOST_OFFERED).filter(
@@ -105,7 +105,7 @@ function TargetName({ room = '', person }: Target): VNode {
   );
 }
 
-/** Whether what was just sent gets onto the record, rather than being refused or having to wait for a connection. */
+/** Whether the message that was just sent is committed, as opposed to refused or waiting for a connection. */
 function arrives(room: string, text: string): Promise<boolean> {
   let stop: () => void;
   return new Promise<boolean>(resolve => {
@@ -135,7 +135,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
     if (!target.room) refresh();
     if (comment.includes('@')) await readMembers(room);
     const copies = withFiles ? await (await import('../files/files.ts')).copiesOf(entry.event) : [];
-    // Without a network those answers take long, and the writer may have given up.
+    // Without a network these calls take long, and the user may have closed the dialog.
     if (!heading.current) return undefined;
     if (copies.length) {
       dropDraft(place);
@@ -147,7 +147,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
     endDraft(place);
     await send(room, SEND, { text, ...mentionsIn(room, comment, [], '') }, { place });
     if (await arrives(room, text)) say(t('forwarded'));
-    // There the writer sees it wait, or what the rules say to it.
+    // In the target room, the user sees the message pending, or the reason for its refusal.
     else if (heading.current) go(pathOf(room));
     return undefined;
   };

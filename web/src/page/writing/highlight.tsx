@@ -1,8 +1,8 @@
-// The grammars of highlight.js, by lowlight, which gives a tree of tokens instead of HTML.
+// Syntax highlighting with lowlight, which runs the highlight.js grammars and returns tokens instead of HTML.
 import { common, createLowlight } from 'lowlight';
 import type { ComponentChildren } from 'preact';
 
-/** Grammars take quadratic time on long lines, and anybody can send one. */
+/** Grammars take quadratic time on long lines, which any user could send. */
 const LONGEST_LINE = 500;
 const LONGEST_CODE = 8000;
 
@@ -16,7 +16,7 @@ export function highlight(code: string, language: string): ComponentChildren {
 
 function draw(token: Token): ComponentChildren {
   if (token.type !== 'element') return token.type === 'text' ? token.value : null;
-  // Its other classes have no prefix, and could be those of the page.
+  // Use only the `hljs-` class. A token's other classes are unprefixed, and could clash with the page's classes.
   const kind = (token.properties.className as string[]).find(name => name.startsWith('hljs-'));
   return <span class={kind}>{token.children.map(draw)}</span>;
 }

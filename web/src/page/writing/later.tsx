@@ -1,4 +1,4 @@
-// The menu beside Send: when a message goes out, and whether it asks to be confirmed.
+// The menu beside Send, for scheduling a message and for requesting a read confirmation.
 
 import { BadgeCheck, CalendarClock, ChevronDown, type IconNode, Sunrise } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
@@ -32,7 +32,7 @@ interface Recipient {
   timeZone: string;
 }
 
-/** Those to whom a text is said, one for each time zone: the people whom it mentions, and the others of a direct or a group talk. */
+/** Returns one recipient per time zone, from the mentioned users and the other members of a DM or group DM. */
 function recipientsOf(room: string, mentioned: readonly string[] = []): Recipient[] {
   const { peer = '', peers = [] } = roomOf(room).value ?? {};
   const byZone = new Map<string, Recipient>();
@@ -123,7 +123,7 @@ function Options({ place, onSchedule, close }: OptionsProps & { close: () => voi
 interface TimeProps {
   initial: string | number;
   recipients: Recipient[];
-  /** Returns what is wrong besides the time. */
+  /** Returns an error message for any problem other than the time. */
   onTime: (sendAt: string) => undefined | Promise<string | undefined>;
   onCancel?: () => void;
   children?: ComponentChildren;

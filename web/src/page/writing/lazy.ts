@@ -1,11 +1,11 @@
-// What goes beyond plain reading and writing. It is loaded after the sign-in, and no room waits for it.
+// The tools beyond plain reading and writing. They load after sign-in, and rooms render without waiting for them.
 import { effect, signal } from '@preact/signals';
 import { link, me } from '../session.ts';
 import { lazy } from '../ui/lazy.tsx';
 
 const load = () => import('./writing.ts');
 
-/** Absent until it is loaded. A key or a paste can't wait for it, so this is no promise. */
+/** Undefined until loaded. It is not a promise, because key and paste handlers cannot wait. */
 export const writingExtras = signal<Awaited<ReturnType<typeof load>> | undefined>(undefined);
 
 export const unacknowledgedCount = signal(0);
@@ -17,7 +17,7 @@ export const RoomFiles = lazy(async () => (await load()).RoomFiles);
 export const Unacknowledged = lazy(async () => (await load()).Unacknowledged, true);
 
 effect(() => {
-  // Without a network it is tried again when that is back.
+  // If loading fails offline, it is retried after reconnecting.
   if (me.value && link.value !== 'connecting')
     load().then(
       loaded => (writingExtras.value = loaded),

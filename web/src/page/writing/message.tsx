@@ -1,4 +1,4 @@
-// What this part adds to a message: items of its menu, and what stands below its text.
+// The writing tools' additions to a message: menu items, and the content below its text.
 
 import { BadgeCheck, Copy, Forward, type IconNode, MailOpen, TextQuote, UsersRound } from 'lucide';
 import type { VNode } from 'preact';
@@ -35,9 +35,9 @@ const LONGEST_PREVIEW = 400;
 
 interface ItemsProps {
   entry: Entry;
-  /** The room or the thread in which it is shown. */
+  /** The room or thread in which the message is shown. */
   place: string;
-  /** Has an act close the menu first. */
+  /** Wraps an action so that it closes the menu first. */
   closing: (act: () => void) => () => void;
 }
 
@@ -82,7 +82,7 @@ export function BelowMessage({ entry }: { entry: Entry }): VNode {
   );
 }
 
-/** The reader's own session reads it, so a link shows nobody more than they may see. */
+/** Previews a linked message. It is loaded through the reader's session, so it shows only what they may see. */
 function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null {
   const event = useMessage(room, seq);
   if (event === undefined) return null;
@@ -104,7 +104,7 @@ function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null
   );
 }
 
-/** What is special about something that waits or was refused. */
+/** Additional details about a pending or refused change. */
 export function UnsentNote({
   unsent: {
     body: { sendAt, due, person },

@@ -1,4 +1,4 @@
-// What is pasted keeps its cells, links and bold words.
+// Preserves tables, links and bold text when pasting.
 import { asBlock } from '../../model/formatting.ts';
 import { withMarks } from '../../model/pasted.ts';
 import { tableOf } from '../../model/spreadsheet.ts';
@@ -6,7 +6,7 @@ import { isInCode, MOST_BYTES } from '../../model/text.ts';
 import { insert } from '../ui/insert.ts';
 import { isFormatting, replaceIn, selectedIn } from './format.tsx';
 
-/** Returns whether it has done the pasting. */
+/** Returns whether it handled the paste. */
 export function pasteFormatted({ clipboardData, currentTarget }: ClipboardEvent): boolean {
   const field = currentTarget as HTMLTextAreaElement;
   const text = clipboardData?.getData('text/plain').replaceAll('\r\n', '\n') ?? '';
@@ -15,7 +15,7 @@ export function pasteFormatted({ clipboardData, currentTarget }: ClipboardEvent)
   const table = tableOf(text, html);
   if (table) {
     replaceIn(field, asBlock(field, `${table}\n\n`));
-    // The preview shows what all these bars will be.
+    // Show the preview, so that the user sees the table behind the Markdown.
     isFormatting.value = true;
     return true;
   }
@@ -24,7 +24,7 @@ export function pasteFormatted({ clipboardData, currentTarget }: ClipboardEvent)
   return marked !== text;
 }
 
-/** An address that is pasted over some words becomes their link. */
+/** Turns the selected words into a link when a URL is pasted over them. */
 function asLink(words: string, address: string): string | undefined {
   const fits = words.trim() && !/[\n[\]]|:\/\//.test(words) && /^https?:\/\/[^\s()]+$/.test(address);
   return fits ? `[${words}](${address})` : undefined;

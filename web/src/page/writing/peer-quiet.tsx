@@ -1,4 +1,4 @@
-// Tells the writer of a direct message that the other is not notified now, and lets them insist.
+// Tells the sender of a DM that the recipient is not being notified, and offers to notify them anyway.
 import { BellOff } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -14,11 +14,11 @@ import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 
-/** For so long after a message its writer can call it urgent. */
+/** A message can be marked as urgent for this long after it was sent. */
 const FRESH_MS = 3_600_000;
 const LONGEST_EXCERPT = 140;
 
-/** A date whose hours and day read as a clock in that zone does. Without a zone it is the reader's. */
+/** Returns a date whose local fields show the current time in a zone. Defaults to the user's own zone. */
 function clockIn(timeZone: string | undefined): Date {
   const now = new Date(clusterNow());
   try {
@@ -35,7 +35,7 @@ export function PeerQuiet({ open, peer }: { open: OpenRoom; peer: string }): VNo
     ({ event, redacted }) => event.kind === 'message' && !event.automatic && !redacted,
   );
   const own = last?.event.sender === me.value && clusterNow() - last.time < FRESH_MS ? last : undefined;
-  // It draws this anew each minute.
+  // Called only to re-render every minute.
   useLocalTime('');
   useEffect(() => {
     callOnce<GetQuietTimesResponseJson>('AccountService/GetQuietTimes', { room: open.id }).then(

@@ -1,4 +1,4 @@
-// Where something is written: a room, or a thread of it.
+// A place is where a message is written: a room (`ROOM`), or a thread in it (`ROOM/SEQ`).
 import { RoomTitle } from '../room/title.tsx';
 import { t } from '../words.ts';
 
@@ -6,5 +6,5 @@ export const placeOf = (room = '', threadSeq?: string): string => (threadSeq ? `
 
 export const roomNameOf = (room = ''): string => RoomTitle.text(room) || t('room-left');
 
-/** The address that leads to the field of a place. */
+/** Returns the path that opens a place's composer. */
 export const pathOf = (place: string): string => `/rooms/${place}${place.includes('/') ? '?thread' : ''}`;

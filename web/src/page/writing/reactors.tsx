@@ -1,4 +1,4 @@
-// Who has reacted to a message.
+// Shows which users have reacted to a message.
 import type { VNode } from 'preact';
 import type { PersonReactionsJson } from '../../gen/hansard/v1/message_pb.ts';
 import { language } from '../../model/time.ts';
@@ -17,7 +17,7 @@ const MOST_IN_TIP = 12;
 function useReactors({ event: { room = '', seq = '' }, reactions }: Entry): Listed<PersonReactionsJson> {
   const read = async (): Promise<Listed<PersonReactionsJson>> => {
     if (hasLevel3.peek()) return readList('ListReactions', 'people', { room, seq });
-    // Below feature level 3 the page knows those whose reactions are in the stretch that it has read.
+    // Below feature level 3, only the reactions in the loaded part of the history are known.
     const items = reactions.flatMap(({ reaction }) =>
       (openedRoom(room)?.who(Number(seq), reaction) ?? []).map(person => ({ person, reactions: [reaction] })),
     );

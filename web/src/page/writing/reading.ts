@@ -1,4 +1,4 @@
-// How the pieces of this part read: lists to their end, and what stays current by a room's events.
+// Loading helpers for the writing tools: complete lists, and data that a room's events keep current.
 import { useEffect, useState } from 'preact/hooks';
 import type { ListThreadResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import type { EventJson } from '../../shared/news.ts';
@@ -9,14 +9,14 @@ const PAGE = 1000;
 const MOST_PAGES = 20;
 
 export interface Listed<Item> {
-  /** Absent until they are read. */
+  /** Undefined until loaded. */
   items?: Item[];
-  /** Some are left out: their rooms are out of reach, or there are too many. */
+  /** Some items are missing, because their rooms are unreachable or the list is too long. */
   incomplete?: boolean;
   fault?: string;
 }
 
-/** `field` is where the answers of this method of MessageService have their items. */
+/** Fetches the pages of a `MessageService` list, and concatenates their `field` arrays. */
 export async function readList<Item>(method: string, field: string, body: object = {}): Promise<Listed<Item>> {
   type Answer = Record<string, Item[]> & { nextPageToken?: string; incomplete?: boolean };
   const items: Item[] = [];
@@ -35,7 +35,7 @@ export async function readList<Item>(method: string, field: string, body: object
   }
 }
 
-/** One reading follows the other, so no answer overtakes a newer one, and all changes that come meanwhile cost one more. */
+/** Wraps `read` so that calls run one at a time and responses stay in order. Calls during a run cause one more run. */
 export function inTurn(read: () => Promise<void>): () => Promise<void> {
   let [isReading, isStale] = [false, false];
   return async () => {
@@ -50,11 +50,11 @@ export function inTurn(read: () => Promise<void>): () => Promise<void> {
   };
 }
 
-/** Tells of a room's events from now on, and calls `reset` where some were missed. Returns how to end that. */
+/** Subscribes to a room's new events, and calls `reset` if some were missed. Returns a function that unsubscribes. */
 export function followRoom(room: string, hear: (event: EventJson) => void, reset: () => void): () => void {
   const watcher: Watcher = {
     get heard() {
-      // Of a room that the page does not know yet, nothing old is wanted.
+      // If the room is not known yet, request no past events.
       return roomOf(room).peek()?.head ?? Number.MAX_SAFE_INTEGER;
     },
     told(all) {
@@ -66,7 +66,9 @@ export function followRoom(room: string, hear: (event: EventJson) => void, reset
   return () => unwatch(room, watcher);
 }
 
-/** Something about a message, read anew after each event of these kinds that is about it, and when it is erased. */
+/**
+ * Loads data about a message. Reloads it after events of these kinds that target the message, and after its erasure.
+ */
 export function useAbout<Answer>(
   room: string,
   seq: string,
@@ -85,7 +87,7 @@ export function useAbout<Answer>(
   return answer;
 }
 
-/** A message as it reads now: undefined until that is known, null if it is gone or the reader may not see it. */
+/** Returns a message's current version: undefined while loading, and null if it is gone or the user may not see it. */
 export function useMessage(room: string, seq: string): EventJson | null | undefined {
   return useAbout(room, seq, ['edit', 'redaction'], () =>
     call<ListThreadResponseJson>('MessageService/ListThread', { room, rootSeq: seq, pageSize: 1 }).then(

@@ -1,4 +1,4 @@
-// Which messages ask to be confirmed: those of the room on the screen, and those of all rooms that wait for the reader.
+// Read confirmation requests: those in the open room, and those in all rooms that the user has yet to confirm.
 
 import { computed, effect, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
@@ -18,12 +18,12 @@ export function requestAt({ event: { room, seq = '' } }: Entry): Acknowledgement
   return found?.room === room ? found : undefined;
 }
 
-/** Keeps a room's requests current for as long as it is drawn. */
+/** Keeps a room's requests current while it is mounted. */
 export function FollowRequests({ room }: { room: string }): null {
   useEffect(() => {
     if (!hasLevel3.value) return;
     let isWanted = true;
-    // What happens while the list is read may be missing from it.
+    // Buffers the events that arrive while the list is loading, because the list may not include them.
     let meanwhile: EventJson[] | undefined;
     const hear = (event: EventJson): void => {
       if (meanwhile) meanwhile.push(event);
@@ -58,7 +58,7 @@ export const readUnacknowledged = inTurn(async () => {
   unacknowledgedCount.value = unacknowledged.peek().items?.length ?? 0;
 });
 
-/** Requests come and go with their rooms. */
+/** Reload when rooms are added or removed, since their requests come and go with them. */
 const roomCount = computed(() => rooms.value.length);
 
 effect(() => {
@@ -68,7 +68,7 @@ effect(() => {
 });
 
 effect(() => {
-  // A message that is deleted or erased asks no more.
+  // Deleting or erasing a message cancels its request.
   const stops = (unacknowledged.value.items ?? []).map(({ room = '', seq = '' }) => {
     const hear = ({ kind, targetSeq, goneSeqs }: EventJson): void => {
       if ((kind === 'redaction' && targetSeq === seq) || goneSeqs?.includes(seq)) void readUnacknowledged();

@@ -1,4 +1,4 @@
-// Between Enter and the outbox: a command is run instead, typed names become mentions and links, and what is in doubt is asked.
+// The steps between Enter and the outbox: run a command, turn typed names into mentions and links, and ask if in doubt.
 
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 import { commandIn } from '../../model/commands.ts';
@@ -18,7 +18,7 @@ const SHRUG = '¯\\_(ツ)_/¯';
 /** Drafts whose names are being looked up. A second Enter must not send them twice. */
 const waiting = new Set<string>();
 
-/** Calls `send` once the draft is ready to go, if ever. */
+/** Calls `send` once the draft is ready. It is not called for a command, or if the user cancels. */
 export function review(room: string, draft: string, isScheduled: boolean, send: () => void): void {
   const { text, edits } = draftOf(draft);
   const command = !edits && commandIn(text);
@@ -51,7 +51,7 @@ async function reviewNames(room: string, draft: string, send: () => void): Promi
     send();
   };
   const goOn = (answers?: ReadonlyMap<Guess, PersonJson | undefined>): void => {
-    // Another tab may have changed the draft while the question was open.
+    // Another tab may have changed the draft while the dialog was open.
     if (draftOf(draft).text !== text) return;
     const mentions = guesses.flatMap(guess => mentionOf(text, guess, guess.certain ?? answers?.get(guess)));
     change(draft, mentions);

@@ -1,4 +1,4 @@
-// A room's files, the newest first.
+// Lists a room's files, newest first.
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ListFilesResponseJson } from '../../gen/hansard/v1/message_pb.ts';
@@ -13,9 +13,9 @@ import { t } from '../words.ts';
 import { ListState } from './dialogs.tsx';
 import { followRoom, inTurn, type Listed } from './reading.ts';
 
-/** So many messages are shown at first, and so many more each time: each picture among them is fetched. */
+/** The number of messages shown per step. It is small, because each of their pictures is fetched. */
 const STEP = 20;
-/** A page may be empty though more follow. After so many the reader is asked whether to go on. */
+/** A page may be empty without being the last. After this many pages, the user must click to continue. */
 const MOST_PAGES = 20;
 const CHANGES = new Set(['redaction', 'file_judged', 'file_released', 'erased', 'expired']);
 

@@ -1,4 +1,4 @@
-// The rooms that `#` offers and links to.
+// Room suggestions and links for `#`.
 
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { fold } from '../../model/find.ts';
@@ -11,18 +11,18 @@ import { roomOf } from '../session.ts';
 import { seen } from '../ui/name.ts';
 
 const MOST_OFFERED = 7;
-/** `# ` begins a heading, and `#4` is a number. */
+/** Matches a partial room name. `# ` starts a heading and `#4` is a number, so neither matches. */
 const BEGUN = /(?<![^\s(])#(?!\s|\d+$)([^#\n]{0,80})$/;
 
 let knownPublic: RoomJson[] = [];
 
-/** The writer's own, then the public ones as far as they have been read. */
+/** Returns the user's own rooms, followed by the public rooms loaded so far. */
 export function linkableRooms(): Named[] {
   const all = [...roomsByTitle.peek(), ...knownPublic.filter(({ id = '' }) => !roomOf(id).peek())];
   return all.flatMap(({ id = '', name, archived }) => (name && !archived ? { id, name: seen(name) } : []));
 }
 
-/** `onMore` is called when further rooms have become known. */
+/** `onMore` is called when more rooms have been loaded. */
 export function roomOffers(before: string, onMore: () => void): Offer[] {
   if (!before.includes('#')) return [];
   publicRooms().then(
@@ -36,7 +36,7 @@ export function roomOffers(before: string, onMore: () => void): Offer[] {
   const [, typed] = BEGUN.exec(before) ?? [];
   if (typed === undefined || isInCode(before)) return [];
   const all = linkableRooms();
-  // The name is complete, so Enter sends.
+  // The name is complete, so close the list and let Enter send the message.
   if (all.some(({ name }) => name.toLowerCase() === typed.trim().toLowerCase())) return [];
   const begins = ({ name }: Named): number => Number(fold(name).startsWith(fold(typed)));
   return all

@@ -1,4 +1,4 @@
-// Who has confirmed a message, and who has not.
+// Lists which users have confirmed a message, and which have not.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -16,7 +16,7 @@ import { readList, useAbout } from './reading.ts';
 import { fieldValueOf, whenOf } from './times.ts';
 
 const FILTERS = ['ack-all', 'ack-missing', 'ack-confirmed'];
-/** As many people as one call reads. */
+/** The maximum number of profiles that one call loads. */
 const PAGE = 1000;
 
 export function Roster({ room, seq, isOwn }: { room: string; seq: string; isOwn: boolean }): VNode {

@@ -1,4 +1,4 @@
-// The reader's scheduled messages. What changes one goes through the outbox, which keeps its text until the outcome is known.
+// The user's scheduled messages. Changes go through the outbox, which keeps their text until the outcome is known.
 import { computed, effect, signal } from '@preact/signals';
 import type { ScheduledMessageJson } from '../../gen/hansard/v1/schedule_pb.ts';
 import { confirmationId } from '../../model/offices.ts';
@@ -17,10 +17,10 @@ import { refusedCount } from './lazy.ts';
 import { placeOf } from './places.ts';
 import { inTurn, type Listed, readList } from './reading.ts';
 
-/** The one that is sent next comes first. */
+/** Sorted by send time, earliest first. */
 export const scheduled = signal<Listed<ScheduledMessageJson>>({});
 
-/** What a reviewer holds is not refused: it may still be sent. */
+/** A message that is held for review does not count as refused, because it may still be sent. */
 export const isRefused = ({ refusal }: ScheduledMessageJson): boolean => Boolean(refusal) && refusal !== HELD;
 
 export const readScheduled = inTurn(async () => {
@@ -32,7 +32,7 @@ export const readScheduled = inTurn(async () => {
   refusedCount.value = items.filter(isRefused).length;
 });
 
-/** What the outbox has of scheduled messages: new ones, and those that take the place of one. */
+/** The outbox entries that schedule a message or replace a scheduled message. */
 export const scheduling = computed(() => unsent.value.filter(({ body }) => body.sendAt || body.cancels));
 const underWay = computed(() => scheduling.value.filter(({ refused }) => !refused).length);
 
@@ -45,11 +45,14 @@ effect(() => {
   if (erased.value.length && scheduled.peek().items?.some(({ room, seq }) => isErased(room, seq))) void readScheduled();
 });
 
-/** Whether the outbox is about to put another message in its place. */
+/** Whether the outbox holds a replacement for this scheduled message. */
 export const isBeingReplaced = ({ room, seq }: ScheduledMessageJson): boolean =>
   scheduling.value.some(one => !one.refused && one.room === room && (one.body.cancels as { seq: string })?.seq === seq);
 
-/** Takes it back and sends it with these changes: later if they have a `sendAt`, else now. `place` is the draft that ends with it. */
+/**
+ * Cancels a scheduled message and resends it with changes: at `sendAt` if set, otherwise now. Deletes the draft
+ * `place`.
+ */
 export async function replaceScheduled(
   { room = '', seq, event = {} }: ScheduledMessageJson,
   changes: Unsent['body'] = {},
@@ -62,7 +65,7 @@ export async function replaceScheduled(
   await send(room, changes.sendAt ? SCHEDULE : SEND, body, { place });
 }
 
-/** Its text becomes a draft again, unless a reviewer has it. */
+/** Cancels a scheduled message. Its text becomes a draft again, unless it is held for review. */
 export async function cancelScheduled({ room, seq, event, refusal }: ScheduledMessageJson): Promise<void> {
   try {
     await request('MessageService/CancelScheduled', { room, seq });

@@ -1,4 +1,4 @@
-// Who is meant by a name such as `@bob`, and the question where that is not certain.
+// Resolves short names such as `@bob` to users, and asks the writer if a name is ambiguous.
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -13,25 +13,25 @@ import { byName, nameOf, whatOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { DialogForm } from './dialogs.tsx';
 
-/** Each name costs a call, and a pasted text may have hundreds. */
+/** Each name costs a call, and a pasted text may contain hundreds. */
 const MOST_LOOKED_UP = 10;
 const MOST_OFFERED = 8;
-/** Without a network the writer is asked after so long. */
+/** After this time without a response, the writer is asked instead. */
 const PATIENCE_MS = 2000;
 
 export interface Guess extends ShortName {
   candidates: PersonJson[];
-  /** The one member of the room who is called so. */
+  /** Set if exactly one member of the room has this name. */
   certain: PersonJson | undefined;
 }
 
-/** Those whose full name stands there; failing that, those who are called by its first word. */
+/** Returns the users whose full name is at this position, or otherwise those who have its first word as a name. */
 function bearersOf(text: string, { word, from }: ShortName, people: PersonJson[]): PersonJson[] {
   const inFull = people.filter(person => nameOf(person).length > word.length && standsAt(text, from, nameOf(person)));
   return inFull.length ? inFull : people.filter(person => isCalled(person, word));
 }
 
-/** Looks among the room's members, and among `others`. */
+/** Finds candidates for each short name, among the room's members and `others`. */
 export function guessNames(room: string, writing: Writing, others: PersonJson[] = []): Guess[] {
   const ids = new Set([...membersOf(room), ...others].map(({ id = '' }) => id));
   const people = [...ids].flatMap(id => personOf(id).peek() ?? []).filter(one => one.id !== me.peek() && !one.inactive);
@@ -46,11 +46,11 @@ export function guessNames(room: string, writing: Writing, others: PersonJson[] 
   });
 }
 
-/** Reads who else may be meant. Mostly the members settle it, and the message waits for nothing. */
+/** Searches the directory for more candidates. Usually the members are enough, and sending is not delayed. */
 export async function lookUpNames(room: string, writing: Writing): Promise<PersonJson[]> {
   const knowsAll = membersOf(room).length === roomOf(room).peek()?.members;
   const words = guessNames(room, writing)
-    // A capital may begin the surname of somebody who is not in the room.
+    // A following capitalised word may be the surname of a user who is not in the room.
     .filter(({ certain, to }) => !certain || !knowsAll || /^ \p{Lu}/u.test(writing.text.slice(to)))
     .map(({ word }) => word);
   if (!words.length) return [];
@@ -64,7 +64,9 @@ async function findAll(words: string[]): Promise<PersonJson[]> {
   return [...new Map(found.flat().map(person => [person.id, person])).values()];
 }
 
-/** Whom `/invite` names. Nobody, if any name is in doubt: whoever is invited reads along at once. */
+/**
+ * Returns the users that `/invite` names, or none if any name is ambiguous, since an invitee gains access immediately.
+ */
 export async function inviteesIn(writing: Writing): Promise<string[]> {
   const names = shortNamesIn(writing, []);
   const people = (await findAll(names.map(({ word }) => word))).filter(({ inactive }) => !inactive);
@@ -73,7 +75,7 @@ export async function inviteesIn(writing: Writing): Promise<string[]> {
   return [...new Set([...(writing.chosen ?? []), ...bearers.flat()].map(({ id = '' }) => id))];
 }
 
-/** Writes the name out, so that readers see who is meant. */
+/** Replaces a short name with the user's full name, so that readers see who is meant. */
 export function mentionOf(text: string, { from, to }: ShortName, person?: PersonJson): Replacement[] {
   if (!person?.id) return [];
   const name = nameOf(person);

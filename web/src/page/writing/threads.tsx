@@ -1,4 +1,4 @@
-// What leads from a room to replies, which stand in their threads.
+// Links from a room to the replies in its threads.
 
 import { CornerDownRight, MessageSquareReply, X } from 'lucide';
 import type { VNode } from 'preact';
@@ -24,7 +24,7 @@ interface ThreadProps {
   threadSeq: string;
 }
 
-/** The message that began a thread, which may stand far above. */
+/** The start of a thread's root message, which may be far up in the history. */
 function FirstWords({ room, threadSeq, prefix }: ThreadProps & { prefix?: string }): VNode {
   const first = useMessage(room, threadSeq);
   if (!first) return <span>{t('in-thread')}</span>;
@@ -35,7 +35,7 @@ function FirstWords({ room, threadSeq, prefix }: ThreadProps & { prefix?: string
   );
 }
 
-/** Above a reply that stands in the room. */
+/** The link to the thread, above a reply that is shown in the room. */
 export function Answers(thread: ThreadProps): VNode {
   return (
     <button
@@ -50,7 +50,7 @@ export function Answers(thread: ThreadProps): VNode {
   );
 }
 
-/** With a reply in the inbox. */
+/** The thread's root message, shown with a reply in the inbox. */
 export function InReplyTo(thread: ThreadProps): VNode {
   return (
     <p class="in-reply-to">
@@ -82,7 +82,7 @@ export function NewReplyCount({ entry }: { entry: Entry }): VNode | null {
   return replies && !isBeside(entry.seq) ? <span class="new-replies">{t('replies-new', { replies })}</span> : null;
 }
 
-/** Threads with new replies that the reader follows. Their first message may stand too far up to show that. */
+/** Lists followed threads with new replies, because their root messages may be scrolled out of view. */
 export function NewReplies({ open }: { open: OpenRoom }): VNode {
   const threads = [...open.newReplies.value].filter(([root, replies]) => {
     if (isBeside(root)) return false;

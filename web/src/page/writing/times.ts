@@ -1,22 +1,22 @@
-// Times that people choose for a message.
+// Helpers for the times that users choose for a message.
 import { dayWithin, timeOf } from '../../model/time.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { localValue } from '../status-menu.tsx';
 import { t } from '../words.ts';
 
-/** As far as the servers take them. */
+/** The servers' limit on how far ahead a time may be. */
 const MOST_AHEAD_MS = 365 * 86_400_000;
 
-/** The day and the time, within a sentence. */
+/** Formats a day and time for use inside a sentence. */
 export function whenOf(moment: string | number = 0): string {
   const time = new Date(moment).getTime();
   return `${dayWithin(time)}, ${timeOf(time)}`;
 }
 
-/** As a field for a date and a time takes it. */
+/** Formats a time for a `datetime-local` input. */
 export const fieldValueOf = (moment: string | number): string => localValue(new Date(moment).toISOString());
 
-/** Why a time can't be chosen. */
+/** Returns an error message if the time is invalid, in the past, or too far ahead. */
 export function faultOfTime(time: number): string | undefined {
   if (Number.isNaN(time)) return t('choose-time');
   if (time <= clusterNow()) return t('choose-later');

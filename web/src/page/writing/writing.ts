@@ -1,4 +1,4 @@
-// What lazy.ts loads.
+// The entry point of the writing tools' chunk, which lazy.ts loads.
 import '../../styles/writing.css';
 import './background-sync.ts';
 import { learnWords } from '../words.ts';
