@@ -4,16 +4,16 @@ import { compressed } from './build/compressed.ts';
 import { licences } from './build/licences.ts';
 import { serviceWorker } from './build/service-worker.ts';
 
-// `npm run dev` shows changes at once, before a running cluster: HANSARD=http://127.0.0.1:7501 npm run dev
+// `npm run dev` serves changes immediately, and proxies to a running cluster: HANSARD=http://127.0.0.1:7501 npm run dev
 const cluster = process.env.HANSARD ?? 'http://127.0.0.1:7501';
 const proxy = { '/v1': { target: cluster, ws: true } };
-// As the routers say it.
+// Mirrors the content security policy that routers send.
 const policy =
   "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; connect-src 'self' ws:; font-src 'self'; " +
   "worker-src 'self'; manifest-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; " +
   "require-trusted-types-for 'script'; trusted-types hansard";
 
-/** Words and emoji are files of their own, by their language. */
+/** Names a chunk's file. Translations and emoji are separate files for each language. */
 function nameOf({ facadeModuleId }: { facadeModuleId?: string | null }): string {
   if (!facadeModuleId) return 'assets/common-[hash].js';
   const kind =
@@ -22,7 +22,10 @@ function nameOf({ facadeModuleId }: { facadeModuleId?: string | null }): string 
   return kind ? `assets/${kind}-[name]-[hash].js` : 'assets/[name]-[hash].js';
 }
 
-/** Each further file of the first visit costs its headers, and packs worse. The entry stays apart, as it waits for its words. */
+/**
+ * Each extra file in the first visit costs headers and compresses worse. The entry stays separate, because it awaits
+ * its translations.
+ */
 const groups = [
   { name: 'opening', tags: ['$initial' as const], test: (id: string) => !/(\.html|main\.tsx)$/.test(id) },
   { name: 'files', test: /src\/(page\/files\/(shown|tray|uploads|opened)|model\/size|shared\/files)\.tsx?$/ },
