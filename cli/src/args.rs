@@ -1,4 +1,4 @@
-//! The tree of commands, as clap parses it.
+//! The command tree that clap parses.
 
 mod examples;
 mod groups;
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_tree_is_sound() {
+    fn command_tree_passes_clap_assertions() {
         command().debug_assert();
     }
 
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn every_command_and_flag_explains_itself() {
+    fn every_command_and_flag_has_help_text() {
         fn check(command: &clap::Command) {
             let name = command.get_name();
             assert!(command.get_about().is_some(), "{name} has no help");

@@ -2,7 +2,7 @@
 
 use clap::Command;
 
-/// A description and a command line each. Help shows an example for its command and for that command's parents.
+/// Pairs of a description and a command line. Help shows each example for its command and that command's parents.
 const EXAMPLES: &[(&str, &str)] = &[
     ("Send a message", "hansard send general 'Hello, Denver'"),
     (
@@ -95,7 +95,7 @@ fn append(parent: &mut Command, path: &[&str], example: &str) {
         Some(before) => format!("{before}\n\nExamples:\n{example}"),
         None => format!("Examples:\n{example}"),
     };
-    // clap wraps `{after-help}`, and a wrapped command cannot be pasted. It leaves a template's own text as it is.
+    // clap wraps `{after-help}`, and a wrapped command cannot be pasted. It does not wrap a template's literal text.
     let template = format!("{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{{all-args}}\n\n{help}");
     *command = std::mem::take(command).help_template(template).after_help(help);
     append(command, &path[1..], example);

@@ -31,7 +31,7 @@ pub(super) fn apply(root: Command) -> Command {
     root.help_template(lines.join("\n"))
 }
 
-/// A command whose help lists only these subcommands of `root`, so that clap aligns and wraps them.
+/// Returns a command whose help lists only the subcommands `names` of `root`, so that clap aligns and wraps them.
 fn listing(root: &Command, names: &'static str) -> Command {
     let summary = |name: &'static str| Some(Command::new(name).about(root.find_subcommand(name)?.get_about()?.clone()));
     Command::new("group")

@@ -47,7 +47,7 @@ fn list_item(argument: &Arg) -> String {
     lines.join("\n")
 }
 
-/// Adds the sections of a command and of its subcommands. Options in `common` are only named.
+/// Adds the sections for a command and its subcommands. Options in `common` are listed by name only.
 fn describe(blocks: &mut Vec<String>, parent: &str, command: &Command, common: &[String]) {
     let path = format!("{parent} {}", command.get_name());
     blocks.push(format!("{} `{path}`", if parent == "hansard" { "###" } else { "####" }));

@@ -18,8 +18,7 @@ use crate::export::format::FormatName;
 use crate::parse::duration;
 use crate::parse::timestamp::time;
 
-/// What to do with the record. A PERSON is an id, a user name, or the subject of the person's tokens; rooms are given by id. Times are
-/// written 2026-03-01, "2026-03-01 12:30" or as RFC 3339.
+/// The compliance subcommands of `hansard audit`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ComplianceCommand {
     /// Add or remove records officers, who manage cases, legal holds and retention.
@@ -81,7 +80,7 @@ pub(crate) enum ComplianceCommand {
     Notice(With<NoticeCommand>),
 }
 
-/// A command with where the cluster is, and who asks.
+/// A command's own arguments, together with the connection options and the request id.
 #[derive(Debug, Args)]
 pub(crate) struct With<T: Args> {
     #[command(flatten)]
@@ -95,7 +94,7 @@ pub(crate) struct With<T: Args> {
 macro_rules! commands {
     ($($name:ident has $of:ident;)*) => {
         $(
-            /// See its commands.
+            /// Wraps a subcommand enum so that it can be flattened like an argument struct.
             #[derive(Debug, Args)]
             pub(crate) struct $name {
                 #[command(subcommand)]
@@ -150,7 +149,7 @@ pub(crate) enum Case {
     List,
 }
 
-/// Which contents. Each part narrows it: with people and rooms it is what these people could see in these rooms.
+/// Selects messages. The filters intersect: users and rooms together select what those users could see in those rooms.
 #[derive(Debug, Args)]
 pub(crate) struct ExtentArgs {
     /// Limit to the messages that this user could see. Can be repeated.
@@ -211,7 +210,6 @@ pub(crate) enum Scope {
     },
 }
 
-/// Which act.
 #[derive(Debug, Args)]
 pub(crate) struct ActArgs {
     /// The number of the approval request, as shown by `hansard operator acts`.
@@ -219,7 +217,7 @@ pub(crate) struct ActArgs {
     pub(crate) act: String,
 }
 
-/// Why you look: both are recorded before anything is shown.
+/// The case and reason for an audited access. Both are recorded in the audit log before any content is shown.
 #[derive(Debug, Args)]
 pub(crate) struct LookArgs {
     /// The case number.
@@ -236,14 +234,12 @@ impl LookArgs {
     }
 }
 
-/// `audit rooms`
 #[derive(Debug, Args)]
 pub(crate) struct RoomsArgs {
     #[command(flatten)]
     pub(crate) look: LookArgs,
 }
 
-/// `audit read ROOM`
 #[derive(Debug, Args)]
 pub(crate) struct ReadArgs {
     #[command(flatten)]
@@ -270,7 +266,7 @@ pub(crate) struct ReadArgs {
     pub(crate) limit: i32,
 }
 
-/// `audit versions ROOM SEQ` and `audit confirmations ROOM SEQ`
+/// The arguments of `audit versions` and `audit confirmations`.
 #[derive(Debug, Args)]
 pub(crate) struct MessageArgs {
     #[command(flatten)]
@@ -281,7 +277,6 @@ pub(crate) struct MessageArgs {
     pub(crate) seq: u64,
 }
 
-/// `audit search WORDS`
 #[derive(Debug, Args)]
 pub(crate) struct SearchArgs {
     #[command(flatten)]
@@ -350,7 +345,7 @@ pub(crate) enum Collection {
     },
 }
 
-/// Messages of a room, for a collection.
+/// The messages to add to a collection or remove from it.
 #[derive(Debug, Args)]
 pub(crate) struct MessagesArgs {
     #[command(flatten)]
@@ -364,7 +359,6 @@ pub(crate) struct MessagesArgs {
     pub(crate) seqs: Vec<u64>,
 }
 
-/// `audit export`
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
@@ -396,7 +390,6 @@ pub(crate) struct ExportArgs {
     pub(crate) blacken: Option<PathBuf>,
 }
 
-/// `audit proof ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct ProofArgs {
     #[command(flatten)]
@@ -410,7 +403,6 @@ pub(crate) struct ProofArgs {
     pub(crate) file: Option<PathBuf>,
 }
 
-/// `audit log`
 #[derive(Debug, Args)]
 pub(crate) struct LogArgs {
     /// Filter by case number.
@@ -458,7 +450,6 @@ pub(crate) enum Hold {
     },
 }
 
-/// `audit erase ROOM SEQ...`
 #[derive(Debug, Args)]
 pub(crate) struct EraseArgs {
     /// The room's id.

@@ -14,10 +14,10 @@ use super::show::Show;
 use crate::lookup::people::person_id;
 use crate::output::render;
 
-/// The most that a page of what was found may hold.
+/// The maximum number of search results in one page.
 const FOUND: usize = 100;
 
-/// Seconds by which the index may be behind without a word about it.
+/// The command prints a note if the search index lags by more than this many seconds.
 const FRESH_S: i64 = 10;
 
 pub(super) async fn search(client: &Client, show: Show<'_>, args: SearchArgs) -> Result<()> {

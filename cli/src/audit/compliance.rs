@@ -20,7 +20,7 @@ use crate::exit::{Exit, Failure};
 use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::{person_id, person_id_to_restrict};
 
-/// What a page asks for.
+/// The number of items to request per page.
 pub(super) const PAGE: i32 = 1_000;
 
 /// Collects all pages of a list.
@@ -41,7 +41,6 @@ macro_rules! pages {
 
 pub(super) use pages;
 
-/// Runs a command.
 pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
     match command {
         ComplianceCommand::Officer(with) => {
@@ -170,7 +169,7 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
                 done.act = done.act.or(next.act);
                 done.next_seq = next.next_seq;
             }
-            // For the sake of older programs, the server repeats the other two lists in `held_seqs`.
+            // For compatibility with older clients, the server also includes the other two lists in `held_seqs`.
             let retained: BTreeSet<u64> = done.early_seqs.iter().chain(&done.locked_seqs).copied().collect();
             done.held_seqs.retain(|seq| !retained.contains(seq));
             Show::new(&client, &with.options).erased(&done)?;
@@ -268,7 +267,7 @@ async fn hold(client: &Client, show: Show<'_>, command: Hold) -> Result<()> {
 async fn notice(options: &ConnectArgs, repeat: &RepeatArgs, command: Notice) -> Result<()> {
     let accepts = matches!(command, Notice::Accept);
     match command {
-        // A person who has not accepted the notice gets no session, so these calls do without one.
+        // A user cannot open a session before accepting the notice, so these calls work without a session.
         Notice::Show | Notice::Accept => {
             let config = options.config()?;
             let found = read_notice(&config).await?;

@@ -1,4 +1,4 @@
-//! `hansard audit confirmations`: who knew of a message since when.
+//! `hansard audit confirmations`: shows which members confirmed reading a message, and when.
 
 use anyhow::Result;
 use hansard_client::v1::{Acknowledgement, AuditAcknowledgementsRequest};
@@ -11,7 +11,7 @@ use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 use crate::output::{Output, print};
 
-/// Shows those who have confirmed it, in that order, and then the others.
+/// Lists the members who confirmed the message, in order of confirmation, followed by those who have not.
 pub(super) async fn list(options: &ConnectArgs, MessageArgs { look, room, seq }: MessageArgs) -> Result<()> {
     let client = options.connect().await?;
     let mut request =

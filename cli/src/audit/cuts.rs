@@ -1,4 +1,4 @@
-//! `hansard audit cuts`: when shards went on alone in their offices.
+//! `hansard audit partitions`: lists the periods in which shards ran in an isolated office.
 
 use anyhow::Result;
 use clap::Args;
@@ -10,7 +10,6 @@ use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 use crate::output::render;
 
-/// `audit cuts`
 #[derive(Debug, Args)]
 pub(crate) struct CutsArgs {
     /// The number of a case in which you have a scope. Required for auditors, but not for records officers.
@@ -18,7 +17,7 @@ pub(crate) struct CutsArgs {
     pub(crate) case: Option<String>,
 }
 
-/// Shows all of them.
+/// Fetches and prints all partitions.
 pub(super) async fn list(options: &ConnectArgs, args: CutsArgs) -> Result<()> {
     let client = options.connect().await?;
     let mut request = ListCutsRequest { page_size: PAGE, case: args.case.unwrap_or_default(), ..Default::default() };

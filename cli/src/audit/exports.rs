@@ -1,5 +1,5 @@
-//! `hansard audit export` and `hansard audit proof`: an auditor's exports, with their proofs. They go through a router,
-//! and need no worker's certificate.
+//! `hansard audit export` and `hansard audit proof`: write an auditor's exports and their proofs. Both commands go
+//! through a router, so they need no worker certificate.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -24,7 +24,7 @@ use crate::export::format::formats;
 use crate::output::print;
 use crate::verify::proof_extra;
 
-/// The cluster, as a client reaches it.
+/// Implements [`Cluster`] with an SDK client that is connected to a router.
 struct ByClient<'a>(&'a Client);
 
 impl Cluster for ByClient<'_> {
@@ -52,7 +52,7 @@ impl Cluster for ByClient<'_> {
         let at = FilePlace { room: &message.room, seq: message.seq, file: place };
         match self.0.download_in_scope(look, at, &mut Blocking(into)).await {
             Ok(_) => Ok(None),
-            // A scanner's verdict, or none yet: nobody may open it.
+            // The virus scanner has blocked the file or not scanned it yet, so no user may open it.
             Err(error) if error.reason().is_some_and(|reason| reason.starts_with("FILE_")) => {
                 Ok(Some(error.to_string()))
             }
@@ -61,7 +61,7 @@ impl Cluster for ByClient<'_> {
     }
 }
 
-/// Writes at once, as nothing else runs on the command's own thread.
+/// Adapts a blocking writer to `AsyncWrite`. Blocking is harmless, because nothing else runs on the command's thread.
 struct Blocking<W>(W);
 
 impl<W: Write + Unpin> AsyncWrite for Blocking<W> {
@@ -78,7 +78,7 @@ impl<W: Write + Unpin> AsyncWrite for Blocking<W> {
     }
 }
 
-/// Writes a collection into a folder that `hansard audit verify` checks.
+/// Exports a collection to a directory that `hansard audit verify` can check.
 pub(super) async fn collection(client: &Client, args: &ExportArgs) -> Result<()> {
     let table = |path: &PathBuf| {
         let reading = || format!("cannot read {}", path.display());
@@ -107,7 +107,7 @@ pub(super) async fn collection(client: &Client, args: &ExportArgs) -> Result<()>
     Ok(())
 }
 
-/// Writes the proof of one entry, and prints its line.
+/// Writes the inclusion proof of one entry to a file, and prints the entry.
 pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
     let (cluster, look, room, seq) = (&ByClient(client), args.look.look(), args.room, args.seq);
     let wanted = vec![MessagePlace { room: room.clone(), seq }];

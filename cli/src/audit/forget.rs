@@ -1,4 +1,4 @@
-//! `hansard audit forget`: erases all that somebody has said, in all rooms.
+//! `hansard audit forget`: erases all of a user's messages, in all rooms.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use crate::exit::Exit;
 use crate::lookup::people::person_id;
 use crate::output::{Output, print};
 
-/// What erasure never removes. These do not affect the exit code.
+/// Lists the data that erasure never removes. This data does not affect the exit code.
 const KEPT_BY_DESIGN: &str = "Kept by design:
   the account, and the names with which it was created
   data from an invitation, the identity provider or the directory, such as the e-mail address
@@ -24,7 +24,6 @@ const KEPT_BY_DESIGN: &str = "Kept by design:
   uploads that were never sent, until they expire within two days
   other users' quotes and forwards, and existing exports and backups";
 
-/// `audit forget PERSON`
 #[derive(Debug, Args)]
 pub(crate) struct ForgetArgs {
     /// The user whose content to erase: an id, a user name or a token subject.
@@ -37,12 +36,12 @@ pub(crate) struct ForgetArgs {
     case: String,
 }
 
-/// Erases all, but for what must be kept.
+/// Erases all of the user's content, except content that must be retained.
 pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: ForgetArgs) -> Result<Exit> {
     let ForgetArgs { person, ground, case } = args;
     let client = options.connect().await?;
     let person = person_id(&client, &person).await?;
-    // All steps are one request, so that whoever repeats the command with its id is told the first answers.
+    // All steps share one request id, so repeating the command with that id returns the original responses.
     let client = client.with_request_id(repeat.request_id.unwrap_or_else(RequestId::fresh));
     let mut request = ErasePersonRequest { person, ground, case, ..ErasePersonRequest::default() };
     let mut rooms: BTreeMap<String, EraseMessagesResponse> = BTreeMap::new();
@@ -97,7 +96,7 @@ fn has_remainder(done: &EraseMessagesResponse) -> bool {
     [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
 }
 
-/// Prints what is kept by design, which includes the messages of the user's bots.
+/// Prints the data that is kept by design, including the messages of the user's bots.
 fn print_kept(output: Output, bots: &BTreeSet<String>) -> Result<()> {
     let mut text = KEPT_BY_DESIGN.to_owned();
     text.extend(bots.iter().map(|bot| {
@@ -112,7 +111,7 @@ fn print_kept(output: Output, bots: &BTreeSet<String>) -> Result<()> {
     Ok(())
 }
 
-/// Adds a step to what was done in its room before.
+/// Adds the result of one step to the totals for its room.
 fn add(done: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
     done.erased += step.erased;
     done.held_seqs.extend(step.held_seqs);
@@ -121,7 +120,7 @@ fn add(done: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
     done.act = done.act.take().or(step.act);
 }
 
-/// What stays in a room, and why.
+/// Prints the messages of a room that were not erased, with the reason.
 fn tell(room: &str, done: &EraseMessagesResponse) -> Result<()> {
     let act = done.act.as_ref().map_or_else(String::new, |act| {
         format!(

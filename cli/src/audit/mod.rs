@@ -1,4 +1,5 @@
-//! `hansard audit`: the commands of records officers and auditors. Those that check the record are in `verify`.
+//! `hansard audit`: the commands for records officers and auditors. The commands that verify the audit log are
+//! implemented in the `verify` module.
 
 mod args;
 mod collect;
@@ -23,7 +24,6 @@ use crate::settings::worker::WorkerArgs;
 use crate::verify::command::{self, VerifyArgs};
 use crate::verify::{keys, watch};
 
-/// What can be checked.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AuditCommand {
     /// Verify an export, a message proof, a witness directory or a stopped node's data.
@@ -46,7 +46,6 @@ pub(crate) enum AuditCommand {
     Compliance(Box<ComplianceCommand>),
 }
 
-/// Runs what was asked for.
 pub(crate) async fn run(command: AuditCommand) -> Result<Exit> {
     match command {
         AuditCommand::Verify(args) => tokio::task::block_in_place(|| command::run(&args)),

@@ -1,4 +1,4 @@
-//! `hansard audit quarantine` and `release`: files that nobody can open.
+//! `hansard audit quarantine` and `hansard audit release`: list and release files that users cannot open.
 
 use anyhow::Result;
 use clap::Args;
@@ -9,11 +9,9 @@ use super::show::{Show, time};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::people::NameCache;
 
-/// `audit quarantine`
 #[derive(Debug, Args)]
 pub(crate) struct QuarantineArgs {}
 
-/// `audit release ROOM SEQ FILE`
 #[derive(Debug, Args)]
 pub(crate) struct ReleaseArgs {
     /// The room's id.
@@ -28,7 +26,7 @@ pub(crate) struct ReleaseArgs {
     pub(crate) reason: String,
 }
 
-/// Shows all of them.
+/// Fetches and prints all quarantined files.
 pub(super) async fn list(options: &ConnectArgs) -> Result<()> {
     let client = options.connect().await?;
     let (mut files, mut page_token) = (Vec::new(), String::new());
@@ -51,7 +49,7 @@ pub(super) async fn list(options: &ConnectArgs) -> Result<()> {
     Show::new(&client, options).list(files, &headers, |of| vec![of.sender.clone()], row).await
 }
 
-/// Releases one.
+/// Releases a file that cannot be scanned, so that users can open it.
 pub(super) async fn release(options: &ConnectArgs, repeat: &RepeatArgs, args: ReleaseArgs) -> Result<()> {
     let client = repeat.with(options.connect().await?);
     let ReleaseArgs { room, seq, file, reason } = args;

@@ -1,4 +1,4 @@
-//! `hansard audit queue`: what reviewers see and decide.
+//! `hansard audit queue`: lets reviewers list the messages that await review, and decide on them.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -11,7 +11,7 @@ use super::show::{Show, time};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
 
-/// What a page asks for.
+/// The maximum number of items to request per page.
 const PAGE: usize = 1_000;
 
 #[derive(Debug, Subcommand)]
@@ -37,7 +37,7 @@ pub(crate) enum Queue {
     Seen(DecideArgs),
 }
 
-/// About what is decided, and why.
+/// The item that a reviewer decides on, and the reason for the decision.
 #[derive(Debug, Args)]
 pub(crate) struct DecideArgs {
     /// The item's id, as shown by `hansard audit queue list`.
@@ -50,7 +50,7 @@ pub(crate) struct DecideArgs {
     note: String,
 }
 
-/// What waits, or what was decided, up to a number of items.
+/// Fetches up to `limit` pending reviews, or completed reviews if `decided` is set.
 pub(super) async fn all(client: &Client, look: &LookArgs, decided: bool, limit: usize) -> Result<Vec<ReviewItem>> {
     let (mut all, mut page_token) = (Vec::new(), String::new());
     while all.len() < limit {
@@ -66,7 +66,7 @@ pub(super) async fn all(client: &Client, look: &LookArgs, decided: bool, limit: 
     Ok(all)
 }
 
-/// Why something is in the queue.
+/// Returns the label for the reason why a message is in the review queue.
 pub(super) fn why(reason: ReviewReason) -> &'static str {
     match reason {
         ReviewReason::Held => "held",

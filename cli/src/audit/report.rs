@@ -1,4 +1,5 @@
-//! `hansard audit queue report`: shows what was reviewed, by whom and after what wait, as evidence of supervision.
+//! `hansard audit queue report`: shows which messages were reviewed, by which reviewer and after how long. The report
+//! serves as evidence of supervision.
 
 use std::time::Duration;
 
@@ -22,7 +23,6 @@ use crate::parse::timestamp::time;
 const COLUMNS: [&str; 12] =
     ["id", "why", "rules", "writer", "written", "room", "seq", "decision", "reviewer", "decided", "waited", "note"];
 
-/// `audit queue report`
 #[derive(Debug, Args)]
 pub(crate) struct ReportArgs {
     #[command(flatten)]
@@ -41,7 +41,7 @@ pub(crate) struct ReportArgs {
     csv: bool,
 }
 
-/// How one of the reasons for a review was dealt with.
+/// Statistics for the reviews that share one review reason.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Counted {
     all: u64,
@@ -111,7 +111,7 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs
     render::table(&["why", "all", "reviewed", "waiting", "late", "longest wait"], summary)
 }
 
-/// Seconds from when something was written until it was decided, or until now.
+/// Returns the seconds from when a message was written until its review was decided, or until now if it is pending.
 fn waited_s(item: &ReviewItem, now_s: i64) -> i64 {
     let until = item.decided.as_ref().map_or(now_s, |at| at.seconds);
     (until - item.written.as_ref().map_or(until, |at| at.seconds)).max(0)
@@ -152,7 +152,7 @@ fn row(item: &ReviewItem, names: &NameCache, now_s: i64) -> [String; 12] {
     ]
 }
 
-/// A time for people, in the two units that say most.
+/// Formats a duration in at most two units, such as `2 h 1 min`.
 fn span(seconds: i64) -> String {
     let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
     match (days, hours) {
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_is_late_as_well() {
+    fn pending_review_past_deadline_counts_as_late() {
         let items = [item(0, Some(3_600)), item(0, Some(90_000)), item(3_600, None)];
         let counted = count(items.iter(), 200_000, Some(86_400));
         assert_eq!(counted, Counted { all: 3, reviewed: 2, late: 2, longest_s: 196_400 });
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_people_wrote_is_no_formula() {
+    fn csv_escapes_user_text_that_resembles_a_formula() {
         let cells = row(&item(0, Some(60)), &NameCache::default(), 0);
         assert_eq!((cells[4].as_str(), cells[7].as_str()), ("1970-01-01T00:00:00.000000Z", "seen"));
         assert_eq!(cell(&cells[11]), "\"'=HYPERLINK(\"\"x\"\")\"");

@@ -1,4 +1,4 @@
-//! `hansard audit retention`: for how long contents are kept, and must be.
+//! `hansard audit retention`: manages retention periods and minimum retention periods.
 
 use anyhow::Result;
 use clap::Subcommand;
@@ -86,7 +86,7 @@ pub(super) async fn run(client: &Client, show: &Show<'_>, command: Retention) ->
     Ok(Exit::Ok)
 }
 
-/// All rules; the last page has the least times.
+/// Prints all retention rules. The minimum retention periods arrive with the last page.
 async fn list(client: &Client, show: &Show<'_>) -> Result<Exit> {
     let (mut rules, mut page_token) = (Vec::new(), String::new());
     loop {
@@ -109,7 +109,7 @@ fn least_span(text: &str) -> Result<Duration> {
     Ok(Duration { seconds: i64::try_from(keep.as_secs())?, nanos: 0 })
 }
 
-/// Nothing for ever.
+/// Parses a retention period. Returns `None` for `for-ever`.
 fn span(text: &str) -> Result<Option<Duration>> {
     if text == "for-ever" {
         return Ok(None);
