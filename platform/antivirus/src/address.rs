@@ -4,23 +4,23 @@ use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-/// The address of a scanner. It is displayed in the form in which it is parsed.
+/// The address of a scanner. `Display` and `FromStr` use the same format.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Address {
-    /// clamd's socket on this machine: `/run/clamav/clamd.ctl`.
+    /// A local clamd's Unix socket, such as `/run/clamav/clamd.ctl`.
     Socket(PathBuf),
-    /// clamd elsewhere: `clamd://HOST:PORT`.
+    /// A clamd server on TCP: `clamd://HOST:PORT`.
     Clamd(String),
     /// A service of an ICAP server: `icap://HOST:PORT/SERVICE`.
     Icap {
         /// `HOST:PORT`.
         host: String,
-        /// The path of the service, without its first slash.
+        /// The path of the service, without the leading slash.
         service: String,
     },
 }
 
-/// It is no scanner's address.
+/// The string is not a valid scanner address.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "invalid scanner address {0:?}: expected a clamd socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or \
@@ -33,7 +33,7 @@ impl FromStr for Address {
 
     fn from_str(text: &str) -> Result<Self, AddressError> {
         let wrong = || AddressError(text.to_owned());
-        // It becomes a part of lines that are sent.
+        // The address is inserted into request lines, so it must not contain spaces or control characters.
         if text.contains(|letter: char| letter.is_control() || letter == ' ') && !text.starts_with('/') {
             return Err(wrong());
         }
@@ -49,10 +49,10 @@ impl FromStr for Address {
     }
 }
 
-/// The host with its port, or with the usual one.
+/// Returns `HOST:PORT`, using `default_port` if `host` has no port. Returns `None` if `host` is invalid.
 fn with_port(host: &str, usual: u16) -> Option<String> {
     let (name, port) = match host.rsplit_once(':') {
-        // The colons of a bare IPv6 address are within its brackets.
+        // In an IPv6 address without a port, the last colon is inside the brackets.
         Some((name, port)) if !port.ends_with(']') => (name, port.parse().ok()?),
         _ => (host, usual),
     };
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_are_read_with_their_usual_ports_and_others_are_refused() {
+    fn parsing_adds_default_ports_and_rejects_invalid_addresses() {
         for (text, written) in [
             ("/run/clamav/clamd.ctl", "/run/clamav/clamd.ctl"),
             ("clamd://scanner.example.com", "clamd://scanner.example.com:3310"),

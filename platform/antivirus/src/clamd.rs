@@ -6,7 +6,7 @@ use crate::date;
 use crate::scanner::{Signatures, Verdict, found};
 use crate::wire::{self, Failure, Writer, garbage};
 
-/// What clamd is, and its signatures.
+/// Queries clamd's version and the version of its signature database.
 pub(crate) async fn signatures(address: &Address) -> Result<Signatures, Failure> {
     let (mut reader, mut writer) = wire::connect(address).await?;
     wire::send(&mut writer, &b"zVERSION\0"[..]).await?;
@@ -14,7 +14,8 @@ pub(crate) async fn signatures(address: &Address) -> Result<Signatures, Failure>
     version(&String::from_utf8_lossy(&said)).ok_or_else(|| garbage(&said))
 }
 
-/// `ClamAV 1.4.6/27500/Mon Dec 21 08:00:00 2026`; the program alone where the signatures are all of one's own.
+/// Parses a reply such as `ClamAV 1.4.6/27500/Mon Dec 21 08:00:00 2026`. The reply has only the first part if clamd has
+/// only custom signatures.
 fn version(said: &str) -> Option<Signatures> {
     let mut parts = said.split('/');
     let scanner = parts.next().filter(|program| program.starts_with("ClamAV "))?.to_owned();
@@ -22,7 +23,7 @@ fn version(said: &str) -> Option<Signatures> {
     Some(Signatures { scanner, version, date_s: date })
 }
 
-/// Has a file scanned.
+/// Streams a file to clamd and returns the verdict.
 pub(crate) async fn scan(address: &Address, mut content: impl Content) -> Result<Verdict, Failure> {
     let (mut reader, mut writer) = wire::connect(address).await?;
     let hearing = async { verdict(&wire::read_to(&mut reader, 0).await?) };
@@ -30,11 +31,11 @@ pub(crate) async fn scan(address: &Address, mut content: impl Content) -> Result
     Ok(verdict.of_all(whole))
 }
 
-/// The file, each piece after its length.
+/// Sends the `INSTREAM` command, and then the file as length-prefixed chunks.
 async fn stream(writer: &mut Writer, content: &mut impl Content) -> Result<(), Failure> {
     wire::send(writer, &b"zINSTREAM\0"[..]).await?;
     while let Some(mut piece) = content.piece().await.map_err(Failure::Content)? {
-        // One of no length would be the end.
+        // An empty chunk would end the stream.
         while !piece.is_empty() {
             let part = piece.split_to(piece.len().min(1 << 20));
             wire::send_piece(writer, &(part.len() as u32).to_be_bytes(), part, &[]).await?;
@@ -61,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answers_are_read_and_garbage_is_no_verdict() {
+    fn only_valid_replies_give_a_verdict() {
         let said = |text: &str| verdict(text.as_bytes()).ok();
         assert_eq!(said("stream: OK"), Some(Verdict::Clean));
         assert_eq!(said("stream: Win.Test FOUND"), Some(Verdict::Infected("Win.Test".to_owned())));
@@ -74,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_say_how_old_the_signatures_are() {
+    fn version_reply_gives_signature_date() {
         let full = version("ClamAV 1.4.6/27500/Mon Dec 21 08:00:00 2026").unwrap();
         assert_eq!((&*full.scanner, &*full.version, full.date_s), ("ClamAV 1.4.6", "27500", Some(1_797_840_000)));
         assert_eq!(version("ClamAV 1.4.6").unwrap().date_s, None);

@@ -4,9 +4,9 @@ use std::io;
 
 use bytes::Bytes;
 
-/// A file's bytes, a piece at a time, from wherever it lies.
+/// A source that yields a file's bytes in chunks.
 pub trait Content: Send {
-    /// The next piece; none at the end.
+    /// Returns the next chunk, or `None` at the end of the file.
     fn piece(&mut self) -> impl Future<Output = io::Result<Option<Bytes>>> + Send;
 }
 
@@ -16,7 +16,7 @@ impl<C: Content> Content for &mut C {
     }
 }
 
-/// What is in memory already.
+/// Content that is already in memory.
 impl Content for std::vec::IntoIter<Bytes> {
     async fn piece(&mut self) -> io::Result<Option<Bytes>> {
         Ok(self.next())

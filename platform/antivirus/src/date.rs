@@ -2,7 +2,8 @@
 
 const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 
-/// Seconds UTC of `Mon Dec 21 08:00:00 2026`. clamd means its own machine's time, and doesn't say which that is: hours matter to nobody here.
+/// Parses a date such as `Mon Dec 21 08:00:00 2026` into Unix seconds. clamd reports local time without a time zone.
+/// The date is treated as UTC, since an error of a few hours does not matter here.
 pub(crate) fn seconds(text: &str) -> Option<i64> {
     let mut parts = text.split_ascii_whitespace().skip(1);
     let month = parts.next()?;
@@ -14,7 +15,7 @@ pub(crate) fn seconds(text: &str) -> Option<i64> {
     if !(1970..10_000).contains(&year) || !(1..=31).contains(&day) {
         return None;
     }
-    // Years that begin in March have their odd day at the end.
+    // Counting years from March puts the leap day at the end of the year.
     let (years, months) = if month < 2 { (year - 1, month + 10) } else { (year, month - 2) };
     let days = 365 * years + years / 4 - years / 100 + years / 400 + (153 * months + 2) / 5 + day - 1 - 719_468;
     Some(((days * 24 + hour) * 60 + minute) * 60 + second)
@@ -25,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_read() {
+    fn dates_parse_to_unix_seconds() {
         assert_eq!(seconds("Thu Jan  1 00:00:00 1970"), Some(0));
         assert_eq!(seconds("Thu Feb 29 23:59:59 2024"), Some(1_709_251_199));
         assert_eq!(seconds("Mon Dec 21 08:00:00 2026"), Some(1_797_840_000));

@@ -2,15 +2,14 @@
 
 use std::io;
 
-/// A file was not judged, and is to be scanned again.
+/// The scan gave no verdict, so the file must be scanned again.
 #[derive(Debug, thiserror::Error)]
 pub enum ScanError {
-    /// The scanner is away, busy, or says what nobody understands.
+    /// The scanner is unreachable or busy, or sent an invalid response.
     #[error("{scanner}: {why}")]
     Unavailable {
-        /// Its address.
+        /// The scanner's address.
         scanner: String,
-        /// What went wrong.
         why: String,
     },
     /// The file itself could not be read.
@@ -18,20 +17,20 @@ pub enum ScanError {
     Content(#[source] io::Error),
 }
 
-/// A scanner has not shown that nothing passes it unseen.
+/// A scanner did not pass the self-test.
 #[derive(Debug, thiserror::Error)]
 pub enum ProofError {
-    /// It let something pass: no file may be judged by it.
+    /// The scanner reported a test file as clean that it should have flagged. It must not be used.
     #[error("{scanner} reports {what} as clean, so it could miss viruses: {remedy}")]
     Unfit {
-        /// Its address.
+        /// The scanner's address.
         scanner: String,
-        /// What it let pass.
+        /// A description of the test file that the scanner missed.
         what: String,
-        /// What to change in its configuration.
+        /// The change to the scanner's configuration that fixes the problem.
         remedy: String,
     },
-    /// Nothing is shown yet: ask again.
+    /// The self-test could not be completed, and should be retried.
     #[error(transparent)]
     Scan(#[from] ScanError),
 }

@@ -3,7 +3,8 @@
 use crate::packing::Packings;
 use crate::unpack::PackingDetector;
 
-/// Whether all of a file was looked into, and nothing met that a scanner may fail to open. It comes in pieces of `piece_bytes`.
+/// Returns whether the whole file was inspected without finding a packing that a scanner may fail to open. The file is
+/// fed to the detector in chunks of `chunk_bytes`.
 pub fn is_plainly_packed(file: &[u8], piece_bytes: usize) -> bool {
     let (mut packings, mut next) = (Packings::default(), Some(PackingDetector::new()));
     while let Some(mut detector) = next {

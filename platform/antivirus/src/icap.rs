@@ -7,17 +7,17 @@ use crate::content::Content;
 use crate::scanner::{Verdict, found};
 use crate::wire::{self, Failure, Reader, Writer, garbage};
 
-/// Lines of an answer's head.
+/// The maximum number of header lines in a response.
 const LINES: usize = 200;
 
-/// What an ICAP service reports about itself.
+/// An ICAP service's response to `OPTIONS`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ServiceOptions {
-    /// The program.
+    /// The name of the scanner software.
     pub(crate) name: String,
-    /// Changes with the signatures.
+    /// The `ISTag` header, which changes when the virus signatures change.
     pub(crate) tag: String,
-    /// How many bytes it wants to see first; none if it takes files as a whole only.
+    /// The preview size in bytes, or `None` if the service does not support previews.
     pub(crate) preview: Option<usize>,
 }
 
@@ -29,14 +29,14 @@ pub(crate) struct ServiceAddress<'a> {
 }
 
 impl ServiceAddress<'_> {
-    /// The lines with which a request begins.
+    /// Returns the request line and the headers that all requests have.
     fn head(&self, method: &str) -> String {
         let Self { host, service } = self;
         format!("{method} icap://{host}/{service} ICAP/1.0\r\nHost: {host}\r\nConnection: close\r\n")
     }
 }
 
-/// Asks a service what it is.
+/// Sends an `OPTIONS` request. Fails if the service does not support `RESPMOD`.
 pub(crate) async fn options(
     place: ServiceAddress<'_>,
     (mut reader, mut writer): (Reader, Writer),
@@ -50,12 +50,12 @@ pub(crate) async fn options(
         )));
     }
     let text = |name| head.field(name).unwrap_or_default().trim_matches('"').to_owned();
-    // Some megabytes are no preview.
+    // Limit the preview to 64 KiB, however much the service requests.
     let preview = head.field("preview").and_then(|bytes| bytes.parse().ok()).map(|bytes: usize| bytes.min(64 << 10));
     Ok(ServiceOptions { name: text("service"), tag: text("istag"), preview })
 }
 
-/// Has a file of this size scanned.
+/// Streams a file of `size` bytes to the service and returns the verdict.
 pub(crate) async fn scan(
     place: ServiceAddress<'_>,
     (mut reader, mut writer): (Reader, Writer),
@@ -63,11 +63,12 @@ pub(crate) async fn scan(
     size: u64,
     mut content: impl Content,
 ) -> Result<Verdict, Failure> {
-    // It goes without its name: what a file is shows in what it holds.
+    // The file name is not sent, so that the scanner detects the type from the content.
     let asked = "GET /file HTTP/1.1\r\nHost: hansard\r\n\r\n";
     let page = format!("HTTP/1.1 200 OK\r\nContent-Type: application/octet-stream\r\nContent-Length: {size}\r\n\r\n");
     let mut head = place.head("RESPMOD") + "Allow: 204\r\n";
-    // At least one byte is held back. Who lets it pass without asking for the rest has not looked at all of it.
+    // Keep at least one byte out of the preview. A scanner that then passes the file without requesting the rest cannot
+    // have scanned all of it.
     let preview = preview.map(|bytes| usize::try_from(size - 1).map_or(bytes, |rest| bytes.min(rest)));
     if let Some(bytes) = preview {
         head += &format!("Preview: {bytes}\r\n");
@@ -101,7 +102,7 @@ pub(crate) async fn scan(
     Ok(verdict.of_all(whole))
 }
 
-/// The first bytes of a file, and what came with them.
+/// Reads the first `bytes` bytes of the file. Also returns the remainder of the last chunk that was read.
 async fn take(content: &mut impl Content, bytes: usize) -> Result<(Bytes, Bytes), Failure> {
     let mut first = BytesMut::with_capacity(bytes);
     loop {
@@ -121,18 +122,19 @@ async fn take(content: &mut impl Content, bytes: usize) -> Result<(Bytes, Bytes)
 
 async fn chunk(writer: &mut Writer, piece: Bytes) -> Result<(), Failure> {
     match piece.len() {
-        // It would be the end.
+        // An empty chunk would end the body.
         0 => Ok(()),
         length => wire::send_piece(writer, format!("{length:x}\r\n").as_bytes(), piece, b"\r\n").await,
     }
 }
 
-/// What an answer means. A 200 alone means nothing: it may hold the file as it was, or a page that says what was found.
+/// Converts a response into a verdict. Status 200 is ambiguous: the body may be the unmodified file, or a page that
+/// describes the threat.
 async fn verdict(reader: &mut Reader, head: &ResponseHead, size: u64) -> Result<Verdict, Failure> {
     if let Some(said) = head.field("x-infection-found") {
         let part = |name: &str| said.split(';').find_map(|part| part.trim().strip_prefix(name));
         let name = part("Threat=").unwrap_or(said);
-        // By the protocol's extensions 2 is what the scanner could not unpack.
+        // In the ICAP extensions, type 2 means that the scanner could not unpack the file.
         return Ok(if part("Type=") == Some("2") { Verdict::unscannable(name) } else { found(name) });
     }
     if let Some(name) = ["x-virus-id", "x-violations-found", "x-blocked"].iter().find_map(|name| head.field(name)) {
@@ -149,7 +151,7 @@ async fn verdict(reader: &mut Reader, head: &ResponseHead, size: u64) -> Result<
     }
 }
 
-/// Whether a body follows that is as long as the file.
+/// Reads the response body, and returns whether it has the same length as the file.
 async fn came_back(reader: &mut Reader, head: &ResponseHead, size: u64) -> Result<bool, Failure> {
     if !head.field("encapsulated").is_some_and(|parts| parts.contains("res-body")) {
         return Ok(size == 0);
@@ -189,7 +191,7 @@ impl ResponseHead {
             let text = String::from_utf8_lossy(&line);
             match text.trim_end() {
                 "" => return Ok(Self { first, status, fields }),
-                // It goes on with the line before, of which the beginning is enough.
+                // Skip continuation lines: the first line of a header's value is enough.
                 text if text.starts_with([' ', '\t']) => {}
                 text => {
                     let (name, value) = text.split_once(':').ok_or_else(|| garbage(&line))?;
@@ -211,7 +213,7 @@ mod tests {
 
     use super::*;
 
-    /// What an answer says of a file of five bytes.
+    /// Returns the verdict that `response` gives for a file of five bytes.
     async fn said(answer: &'static str) -> Option<Verdict> {
         let mut reader: Reader = Box::new(BufReader::new(answer.as_bytes()));
         let head = ResponseHead::read(&mut reader, "ICAP/").await.ok()?;
@@ -219,7 +221,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_file_is_clean_if_it_passes_and_only_then() {
+    async fn file_is_clean_only_if_scanner_passes_it_unmodified() {
         const BACK: &str = "ICAP/1.0 200 OK\r\nEncapsulated: res-hdr=0, res-body=19\r\n\r\nHTTP/1.1 200 OK\r\n\r\n";
         let back = |body: &str| -> &'static str { format!("{BACK}{body}").leak() };
         assert_eq!(said("ICAP/1.0 204 Unmodified\r\n\r\n").await, Some(Verdict::Clean));

@@ -9,10 +9,10 @@ use crate::content::Content;
 use crate::packing::{Packing, Packings};
 use crate::unpack::PackingDetector;
 
-/// A file's content, each piece of which also passes through a [`PackingDetector`].
+/// A file's content, each chunk of which also passes through a [`PackingDetector`].
 pub(crate) struct InspectedContent<C> {
     content: C,
-    /// None once it has failed at the file.
+    /// `None` after the detector has panicked on this file.
     detector: Option<PackingDetector>,
     has_ended: bool,
 }
@@ -22,7 +22,7 @@ impl<C: Content> InspectedContent<C> {
         Self { content, detector: Some(detector), has_ended: false }
     }
 
-    /// Reads what is left of the file, and says what [`PackingDetector::finish`] does.
+    /// Reads the rest of the file, and returns the result of [`PackingDetector::finish`].
     pub(crate) async fn finish(mut self) -> io::Result<(Packings, Option<PackingDetector>)> {
         while !self.has_ended {
             self.piece().await?;
@@ -49,8 +49,8 @@ impl<C: Content> Content for InspectedContent<C> {
     }
 }
 
-/// A small piece may unpack for seconds, for which no other task must wait. None if a decoder has panicked: that is
-/// this file's trouble alone.
+/// Runs `work` on a blocking thread, because even a small chunk can take seconds to unpack. Returns `None` if a decoder
+/// has panicked, so that the panic affects only this file.
 async fn apart<T: Send + 'static>(
     detector: Option<PackingDetector>,
     work: impl FnOnce(PackingDetector) -> T + Send + 'static,

@@ -1,13 +1,13 @@
 //! Clients for virus scanners: clamd, and any scanner that speaks ICAP.
 //!
 //! ```text
-//! let scanner = Scanner::new("clamd://127.0.0.1:3310".parse()?, largest);
-//! scanner.prove().await?;                                  // it lets nothing pass that it has not looked at
-//! scanner.scan(size, || content).await?                    // Clean, Infected(name) or Unscannable(why)
+//! let scanner = Scanner::new("clamd://127.0.0.1:3310".parse()?, max_file_bytes);
+//! scanner.self_test().await?;              // checks that the scanner passes no unscanned file
+//! scanner.scan(size, || content).await?    // Clean, Infected(name) or Unscannable(reason)
 //! ```
 //!
-//! A file comes in pieces and goes on at once: however large it is, memory is bounded. An error is never a verdict: the file is to be
-//! scanned again.
+//! Files are streamed in chunks, so memory use is bounded for files of any size. An error is never a verdict: the file
+//! must be scanned again.
 
 mod address;
 mod clamd;

@@ -13,31 +13,31 @@ use crate::zip;
 /// A way of packing a file that a scanner may skip without reporting it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Packing {
-    /// A ZIP archive or a PDF document that is encrypted: scanners tell of these themselves.
+    /// An encrypted ZIP archive or PDF document. Scanners report these themselves.
     Password,
     Rar,
     ZipByLzma,
-    /// A ZIP archive by a method that few programs know.
+    /// A ZIP archive with an uncommon compression method.
     Zip,
-    /// The same of 7z, or one whose methods can't be told.
+    /// A 7z archive with an uncommon compression method, or whose methods cannot be determined.
     SevenZip,
-    /// A text, workbook or presentation with a password.
+    /// A password-protected Office document, workbook or presentation.
     Office,
     Lzma,
     Zstandard,
-    /// bzip2 in more than one stream, as pbzip2 writes it.
+    /// A bzip2 file with several streams, as written by pbzip2.
     Bzip2Streams,
-    /// A compressed attachment of a PDF document, written as qpdf does it.
+    /// A compressed PDF attachment, as written by qpdf.
     PdfAttachment,
-    /// A format that few scanners know.
+    /// A format that few scanners support.
     Rare,
-    /// A CAB archive by LZX or Quantum, or one whose table can't be read.
+    /// A CAB archive that uses LZX or Quantum, or whose table cannot be read.
     Cabinet,
-    /// A format that scanners may open, but in which nothing tells us how the members are packed.
+    /// A format that scanners may open, but in which the packing of the members cannot be determined.
     Opaque,
-    /// An archive that can't be unpacked to its end.
+    /// An archive that cannot be unpacked completely.
     Damaged,
-    /// Too deep or too large to tell what is within.
+    /// An archive that is too deeply nested or too large to inspect.
     TooMuch,
 }
 
@@ -60,19 +60,19 @@ impl Packing {
         Self::TooMuch,
     ];
 
-    /// The harmless file, packed so. None where one sample would not stand for all of the kind: no scanner is believed
-    /// of these.
+    /// Returns the EICAR test file packed in this way. Returns `None` if a single sample cannot represent the packing,
+    /// in which case no scanner is assumed to open it.
     pub(crate) fn sample(self) -> Option<Vec<u8>> {
         let virus = harmless();
         match self {
             Self::Rar => Some(rar(&virus)),
             Self::ZipByLzma => Some(zip_by_lzma()),
             Self::Lzma => {
-                // Any length, told by the end of the stream.
+                // The length is "unknown", so the stream's end marker determines it.
                 Some([&LZMA[..5], &[0xff; 8], &LZMA[5..]].concat())
             }
             Self::Zstandard => {
-                // One segment of this size, and one block as it is, which is the last.
+                // A single-segment frame with its size, followed by one raw block that is marked as the last.
                 let head = [0x28, 0xb5, 0x2f, 0xfd, 0x20, virus.len() as u8];
                 let block = ((virus.len() as u32) << 3 | 1).to_le_bytes();
                 Some([&head[..], &block[..3], &virus].concat())
@@ -116,7 +116,7 @@ impl fmt::Display for Packing {
     }
 }
 
-/// A set of them.
+/// A bit set of [`Packing`] values.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Packings(u16);
 
@@ -129,13 +129,13 @@ impl Packings {
         self.0 & (1 << packing as u8) != 0
     }
 
-    /// The first that is not among the others.
+    /// Returns the first packing of this set that is not in `others`.
     pub(crate) fn beyond(self, others: Self) -> Option<Packing> {
         Packing::ALL.into_iter().find(|packing| self.has(*packing) && !others.has(*packing))
     }
 }
 
-/// The harmless file by LZMA: properties, then the stream with a mark at its end.
+/// The EICAR test file compressed with LZMA: the properties, then the stream with an end marker.
 const LZMA: [u8; 82] = [
     0x5d, 0x00, 0x00, 0x80, 0x00, 0x00, 0x2c, 0x0d, 0x45, 0xe2, 0x23, 0x4b, 0x38, 0x09, 0xfe, 0x24, 0x2c, 0x5b, 0x4b,
     0x36, 0x90, 0x31, 0xdc, 0x4b, 0x24, 0x35, 0xb6, 0x32, 0xdf, 0xaf, 0x31, 0x4c, 0x3c, 0xdf, 0xcf, 0x3a, 0x4b, 0x75,
@@ -144,7 +144,7 @@ const LZMA: [u8; 82] = [
     0xbf, 0xff, 0xc4, 0x18, 0xa0, 0x00,
 ];
 
-/// A ZIP archive whose member is packed by LZMA (method 14), with a mark at the stream's end.
+/// Builds a ZIP archive of the EICAR test file, compressed with LZMA (method 14) with an end marker.
 fn zip_by_lzma() -> Vec<u8> {
     let packed = [&[9, 4, 5, 0], &LZMA[..]].concat();
     let (name, virus) = (b"eicar.com", harmless());
@@ -170,7 +170,8 @@ fn all_of(mut encoder: impl Read) -> Vec<u8> {
     packed
 }
 
-/// A PDF document without pages, to which the harmless file is attached with its checksum before its filter.
+/// Builds a PDF document without pages that has the EICAR test file attached. The attachment's checksum precedes its
+/// filter.
 fn pdf() -> Vec<u8> {
     let packed = all_of(ZlibEncoder::new(&harmless()[..], flate2::Compression::default()));
     let parameters = "/Params << /CheckSum <44d88612fea8a8f36de82e1278abb02f> /Size 68 >>";
@@ -190,7 +191,7 @@ fn pdf() -> Vec<u8> {
     [file, table.into_bytes()].concat()
 }
 
-/// A RAR archive of the old kind, with a file as it is.
+/// Builds an archive in the pre-RAR5 format that stores `content` uncompressed.
 fn rar(content: &[u8]) -> Vec<u8> {
     let block = |kind: u8, flags: u16, rest: &[u8]| {
         let mut head = vec![kind];

@@ -16,19 +16,19 @@ use crate::packing::{Packing, Packings};
 use crate::unpack::PackingDetector;
 use crate::wire::{self, Failure};
 
-/// Characters of what a scanner found that are kept.
+/// The maximum number of characters that are kept of a text from the scanner, such as a threat name.
 const NAME: usize = 200;
-/// What is said of a file that a scanner has not let pass, though it has named nothing.
+/// The start of the verdict's text when a scanner blocks a file without naming a threat.
 const HELD_BACK: &str = "blocked by the scanner with";
 
-/// What a scanner says of a file that it was given.
+/// The result of scanning a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It has looked at all of it and found nothing.
+    /// The scanner examined the whole file and found nothing.
     Clean,
-    /// It has found this.
+    /// The scanner found the named threat.
     Infected(String),
-    /// It can't look at all of it, and this is why: encrypted, packed too deep, too large.
+    /// The file cannot be fully scanned, for the given reason: it is encrypted, too deeply nested or too large.
     Unscannable(String),
 }
 
@@ -37,7 +37,7 @@ impl Verdict {
         Self::Unscannable(line(why))
     }
 
-    /// The scanner has sent this instead of the file. It may do so for a virus, and for a password.
+    /// The verdict when the scanner returns `response` instead of the file. The cause may be a virus or a password.
     pub(crate) fn held_back(answer: &str) -> Self {
         Self::Infected(line(&format!("{HELD_BACK} {answer}")))
     }
@@ -46,7 +46,8 @@ impl Verdict {
         matches!(self, Self::Infected(name) if name.starts_with(HELD_BACK))
     }
 
-    /// The verdict if the scanner has taken all of the file, or only a part of it, of which it can say what it found.
+    /// Turns `Clean` into `Unscannable` unless the scanner received the whole file. Other verdicts also hold for a
+    /// partial scan.
     pub(crate) fn of_all(self, whole: bool) -> Self {
         match self {
             Self::Clean if !whole => Self::unscannable("the scanner skips files of this type or size"),
@@ -55,44 +56,45 @@ impl Verdict {
     }
 }
 
-/// The verdict by the name of what was found: clamd has names for what it could not look at, too.
+/// Converts a reported threat name into a verdict. clamd also uses threat names for files that it could not scan.
 pub(crate) fn found(name: &str) -> Verdict {
     let unseen = ["Heuristics.Limits.Exceeded", "Heuristics.Encrypted."].iter().any(|kind| name.starts_with(kind));
     if unseen { Verdict::unscannable(name) } else { Verdict::Infected(line(name)) }
 }
 
-/// The text as one line of a bounded length.
+/// Replaces control characters with spaces, and truncates the text to [`MAX_TEXT_CHARS`].
 fn line(text: &str) -> String {
     let shown = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter });
     shown.take(NAME).collect::<String>().trim().to_owned()
 }
 
-/// What a scanner goes by.
+/// Identifies a scanner and its database of virus signatures.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Signatures {
-    /// The program with its version, as it calls itself.
+    /// The name and version that the scanner reports.
     pub scanner: String,
-    /// Another one whenever there are new signatures; empty if it doesn't say.
+    /// Changes whenever the signatures are updated. Empty if the scanner does not report it.
     pub version: String,
-    /// When they were made, seconds UTC; none if it doesn't say.
+    /// The date of the signatures in Unix seconds, or `None` if the scanner does not report it.
     pub date_s: Option<i64>,
 }
 
-/// A client for one virus scanner, by clamd's protocol or by ICAP.
+/// A client for one virus scanner, over clamd's protocol or ICAP.
 #[derive(Debug)]
 pub struct Scanner {
     address: Address,
     largest: u64,
-    /// What an ICAP service has said of itself lately.
+    /// The ICAP service's latest response to `OPTIONS`.
     service: Mutex<Option<ServiceOptions>>,
-    /// The ways of packing into which it has shown that it looks.
+    /// The packings that the scanner opened in the self-test.
     opens: Mutex<Packings>,
-    /// Whether it has shown that it says so when it finds a virus.
+    /// Whether the scanner named the virus in the self-test, instead of only blocking the file.
     names_viruses: AtomicBool,
 }
 
 impl Scanner {
-    /// Nothing is asked yet. `largest`: bytes of the largest file that it is to be given. Before it judges any, it must [prove](Self::prove) itself.
+    /// Creates a client without connecting. Files larger than `max_file_bytes` are reported as unscannable. Run the
+    /// [self-test](Self::prove) before scanning any file.
     pub fn new(address: Address, largest: u64) -> Self {
         Self {
             address,
@@ -103,20 +105,18 @@ impl Scanner {
         }
     }
 
-    /// Where it is.
     pub fn address(&self) -> &Address {
         &self.address
     }
 
-    /// Bytes of the largest file that it is to be given.
     pub fn largest(&self) -> u64 {
         self.largest
     }
 
-    /// By what it goes at present.
+    /// Queries the scanner's current signature version.
     ///
     /// # Errors
-    /// It is away.
+    /// Fails if the scanner is unavailable.
     pub async fn signatures(&self) -> Result<Signatures, ScanError> {
         let asked = match &self.address {
             Address::Icap { host, service } => {
@@ -130,11 +130,11 @@ impl Scanner {
         asked.map_err(|trouble| self.error(trouble))
     }
 
-    /// Has a file of `size` bytes scanned. `open` gives it from its beginning, and is called again for a file with
-    /// 7z archives.
+    /// Scans a file of `size` bytes. `open` returns the content from the start, and is called again if the file
+    /// contains 7z archives.
     ///
     /// # Errors
-    /// It is away, or the file can't be read: there is no verdict, and the file is to be scanned again.
+    /// Fails if the scanner is unavailable or the file cannot be read. The file must then be scanned again.
     pub async fn scan<C: Content>(&self, size: u64, mut open: impl FnMut() -> C) -> Result<Verdict, ScanError> {
         if size > self.largest {
             return Ok(Verdict::Unscannable(format!("the file is larger than {} bytes", self.largest)));
@@ -147,12 +147,13 @@ impl Scanner {
         let verdict = self.ask(size, &mut content).await?;
         let mut opens = *self.opens.lock().unwrap_or_else(PoisonError::into_inner);
         match &verdict {
-            // Most scanners call clean what they can't open. They have shown that they tell of these passwords.
+            // Most scanners report files that they cannot open as clean. The self-test has shown that this scanner
+            // flags encrypted archives, so they need no check here.
             Verdict::Clean => opens.add(Packing::Password),
             Verdict::Infected(how) if verdict.is_held_back() && self.names_viruses.load(Ordering::Relaxed) => {
                 return Ok(Verdict::unscannable(how));
             }
-            // It counts as a virus unless the file shows another reason.
+            // A blocked file counts as infected, unless its packing explains why it was blocked.
             _ if verdict.is_held_back() => {}
             _ => return Ok(verdict),
         }
@@ -175,7 +176,7 @@ impl Scanner {
         }
     }
 
-    /// Whether it stops this virus. Notes whether it also says that it is one.
+    /// Returns whether the scanner blocks `virus`, and records whether the scanner also names the threat.
     pub(crate) async fn try_virus(&self, virus: &[u8]) -> Result<bool, ScanError> {
         let verdict = self.ask(virus.len() as u64, vec![Bytes::copy_from_slice(virus)].into_iter()).await?;
         let is_stopped = matches!(verdict, Verdict::Infected(_));
@@ -183,7 +184,7 @@ impl Scanner {
         Ok(is_stopped)
     }
 
-    /// What it says itself of a file.
+    /// Returns the scanner's own verdict, without checking the file's packing.
     async fn ask(&self, size: u64, content: impl Content) -> Result<Verdict, ScanError> {
         let scanned = match &self.address {
             Address::Icap { host, service } => self.scan_by_icap(ServiceAddress { host, service }, size, content).await,
@@ -192,7 +193,7 @@ impl Scanner {
         scanned.map_err(|trouble| self.error(trouble))
     }
 
-    /// Finds out into which packings it looks: files that are packed otherwise are not clean because it says so.
+    /// Tests which packings the scanner opens. A clean verdict for a file with any other packing is not trusted.
     pub(crate) async fn try_packings(&self) -> Result<(), ScanError> {
         let is_clean = async |file: Vec<u8>| {
             let verdict = self.ask(file.len() as u64, vec![Bytes::from(file)].into_iter()).await?;
@@ -201,7 +202,8 @@ impl Scanner {
         let mut opens = Packings::default();
         for packing in Packing::ALL {
             let Some(sample) = packing.sample() else { continue };
-            // Some samples hold the virus as it is. A scanner that finds it without their signature has opened nothing.
+            // Some samples contain the virus uncompressed. If the scanner still finds it when the format's signature is
+            // overwritten, the result does not show that it opens the format.
             let unsigned = [&b"none"[..], &sample[4..]].concat();
             if !is_clean(sample).await? && is_clean(unsigned).await? {
                 opens.add(packing);
@@ -239,7 +241,8 @@ impl Scanner {
     }
 }
 
-/// Content that must have its announced size: half of a file may be clean although the whole is not.
+/// Fails if the content does not have its declared size, because a part of a file may be clean although the whole file
+/// is not.
 struct ExactSizeContent<C> {
     content: C,
     left: u64,

@@ -1,9 +1,9 @@
-//! A self-test that shows that a scanner passes nothing unexamined. It uses the harmless test file that all scanners
-//! report as a virus.
+//! A self-test that checks that a scanner never reports an unexamined file as clean. It uses the harmless EICAR test
+//! file, which all scanners report as a virus.
 //!
-//! Scanners have limits, and many report whatever exceeds them as clean: clamd does so for files above its
-//! `MaxFileSize`, for archives nested too deeply, and for encrypted ones. So the test file is hidden where a scanner
-//! with such a limit does not look.
+//! Scanners have limits, and many report a file that exceeds them as clean: clamd does so for files above its
+//! `MaxFileSize`, for archives nested too deeply, and for encrypted archives. The self-test hides the test file behind
+//! each of these limits.
 
 use std::io;
 
@@ -15,13 +15,14 @@ use crate::error::ProofError;
 use crate::scanner::{Scanner, Verdict};
 use crate::zip::{self, Archive, Member};
 
-/// Archives within each other: more than scanners open.
+/// A depth of nested archives that is greater than scanners unpack.
 const DEEP: usize = 30;
 
-/// Bytes of an archive of the old kind, which all scanners know.
+/// The maximum size of a ZIP archive without ZIP64, the format that all scanners support.
 const LARGEST_ARCHIVE: u64 = u32::MAX as u64;
 
-/// The EICAR test file, which does nothing. It stands here backwards, so that neither this source nor a program made of it is called a virus.
+/// Returns the harmless EICAR test file. It is stored reversed, so that scanners do not flag this source file or the
+/// binary.
 pub fn harmless() -> Vec<u8> {
     let mut file = std::hint::black_box(*b"*H+H$!ELIF-TSET-SURIVITNA-DRADNATS-RACIE$}7)CC7)^P(45XZP\\4[PA@%P!O5X");
     file.reverse();
@@ -29,11 +30,12 @@ pub fn harmless() -> Vec<u8> {
 }
 
 impl Scanner {
-    /// Has it shown that it finds a virus, and that it calls nothing clean that it can't look at: encrypted, packed too deep, or at the end of an
-    /// archive as large as the largest file. Returns why that archive is unscannable, if it is: such files will wait for a records officer.
+    /// Checks that the scanner finds a virus, and that it does not report one as clean that is encrypted, deeply
+    /// nested, or at the end of an archive of the maximum file size. If that large archive is unscannable, returns the
+    /// reason: such files will wait for a records officer.
     ///
     /// # Errors
-    /// It lets something pass, or nothing is shown, as it is away.
+    /// Fails if the scanner reports a test file as clean, or if the scanner is unavailable.
     pub async fn prove(&self) -> Result<Option<String>, ProofError> {
         let virus = harmless();
         if !self.try_virus(&virus).await? {
@@ -84,9 +86,9 @@ fn pieces(file: Vec<u8>) -> impl Fn() -> std::vec::IntoIter<Bytes> {
     move || vec![file.clone()].into_iter()
 }
 
-/// An archive of at most this size: zeros, and after them the virus.
+/// Builds an archive of at most `max_bytes`, which contains zeros followed by the virus. Also returns its size.
 fn large(virus: &[u8], most: u64) -> (u64, LargeFile) {
-    // Heads and directory take less.
+    // The headers and the central directory take fewer than 400 bytes.
     let count = most.saturating_sub(virus.len() as u64 + 400);
     let mut archive = Archive::new();
     let zeros = Member { name: "zeros", bytes: count as u32, crc: zip::crc32_of_zeros(count), encrypted: false };
@@ -121,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_program_is_called_a_virus() {
+    fn binary_does_not_contain_eicar_string() {
         let (virus, own) = (harmless(), std::fs::read(std::env::current_exe().unwrap()).unwrap());
         assert!(virus.starts_with(b"X5O!P%@AP") && virus.len() == 68);
         assert!(!own.windows(virus.len()).any(|part| part == virus));

@@ -1,9 +1,9 @@
 //! Detects how a file is packed while it is streamed to a scanner, including inside archives, e-mails and PDF
 //! documents.
 //!
-//! A [`Stream`] looks for signatures. What is compressed or encoded there is a [`Part`](part::Part), which is unpacked
-//! into further streams. Nothing is stored on the way. A 7z archive says only at its end how it is unpacked, so a file
-//! with one is read again.
+//! A [`Stream`] searches for format signatures. A compressed or encoded range of a stream is a [`Part`](part::Part),
+//! which is unpacked into further streams. The unpacked data is not stored. The header of a 7z archive is at its end,
+//! so a file that contains such an archive is read in several passes.
 
 mod bzip2;
 mod cabinet;
@@ -23,18 +23,19 @@ use self::part::Folder;
 use self::stream::Stream;
 use crate::packing::{Packing, Packings};
 
-/// Compressed or encoded parts within each other that are looked into.
+/// The maximum nesting depth of compressed or encoded parts that is inspected.
 const DEEPEST: usize = 8;
-/// How often a file is read at most: once, and once more for each depth of 7z archives.
+/// The maximum number of passes over a file: one, plus one for each level of nested 7z archives.
 const READINGS: u8 = 4;
-/// Bytes that are unpacked in one reading at most.
+/// The maximum number of bytes unpacked in one pass.
 const MOST_UNPACKED: u64 = 1 << 30;
-/// Bytes of memory that unpacking one file takes at most: the window of `xz -9`, and some for what is within.
+/// The memory limit for unpacking one file: the window of `xz -9`, plus a margin for nested parts.
 const MOST_HELD: u64 = 80 << 20;
-/// Bytes that are unpacked at a time. Each part and block counts for so many more, as beginning one costs about as much.
+/// The number of bytes unpacked in one step. Each part and block is also charged this many bytes of work, which is
+/// about the cost of starting it.
 const PIECE: usize = 32 << 10;
 
-/// Finds the packings of one file, which it is fed piece by piece.
+/// Finds the packings of one file, which is fed to it in chunks.
 pub(crate) struct PackingDetector {
     stream: Stream,
     found: FileState,
@@ -46,13 +47,13 @@ impl PackingDetector {
         Self { stream: Stream::new(StreamPath::new()), found: FileState::default(), reading: 1 }
     }
 
-    /// Looks at the next bytes.
+    /// Inspects the next bytes of the file.
     pub(crate) fn take(&mut self, bytes: &[u8]) {
         self.stream.take(bytes, &mut self.found);
     }
 
-    /// The packings that were met, once all of the file has come. If there may be more, also who is to take the file
-    /// again from its beginning.
+    /// Ends the pass and returns the packings found. If another pass is needed, also returns the detector for it, which
+    /// must be fed the file from the start.
     pub(crate) fn finish(self) -> (Packings, Option<Self>) {
         let Self { stream, mut found, reading } = self;
         stream.finish(&mut found);
@@ -68,8 +69,8 @@ impl PackingDetector {
     }
 }
 
-/// Where a stream is in the file, the same in each reading: for each part around it, where that begins and which of its
-/// members this is.
+/// Identifies a nested stream across passes. For each enclosing part, it holds the part's offset and the index of the
+/// member.
 type StreamPath = Vec<(u64, u64)>;
 
 /// The findings and budgets that all streams of a file share.
@@ -78,19 +79,19 @@ struct FileState {
     packings: Packings,
     unpacked_bytes: u64,
     held_bytes: u64,
-    /// What the headers of 7z archives say, by the stream and the offset at which each archive begins.
+    /// The folders listed in the headers of 7z archives, keyed by the stream and offset at which each archive begins.
     seven_zips: BTreeMap<(StreamPath, u64), Vec<Folder>>,
     must_read_again: bool,
 }
 
 impl FileState {
-    /// Counts work; returns whether more may be done.
+    /// Charges `bytes` to the work budget, and returns whether unpacking may continue.
     fn spend(&mut self, bytes: u64) -> bool {
         self.unpacked_bytes += bytes;
         self.allow(self.unpacked_bytes <= MOST_UNPACKED)
     }
 
-    /// Counts memory, if so much is left.
+    /// Reserves `bytes` of the memory budget. Returns `false` if not enough is left.
     fn hold(&mut self, bytes: u64) -> bool {
         let is_left = bytes <= MOST_HELD - self.held_bytes;
         if is_left {

@@ -5,17 +5,17 @@ use bzip2::{Decompress, Status};
 use super::part::{Input, NextStep, Step, Unpacker};
 use crate::packing::Packing;
 
-/// Bytes of memory for the largest blocks.
+/// The memory needed to decode blocks of the maximum size.
 const MEMORY: u64 = 4 << 20;
 
-/// Whether a stream begins here: with a block, or with its end.
+/// Returns whether `head` starts with a bzip2 header, followed by a block or the end-of-stream marker.
 pub(super) fn begins(head: &[u8]) -> bool {
     matches!(head, [b'B', b'Z', b'h', b'1'..=b'9', rest @ ..] if rest.starts_with(b"1AY&SY") || rest.starts_with(b"\x17rE8P\x90"))
 }
 
 #[derive(Default)]
 pub(super) struct Bzip2 {
-    /// None between streams.
+    /// `None` between streams.
     stream: Option<Decompress>,
     ended_streams: u64,
     has_given: bool,
@@ -45,7 +45,8 @@ impl Unpacker for Bzip2 {
         Some(Step { taken, given, then: NextStep::More })
     }
 
-    /// The signature is made of letters, and texts about the format quote it. Nothing comes of those.
+    /// The signature is printable, so texts about the format may quote it. A stream that has produced no output is
+    /// therefore not treated as damaged.
     fn may_end(&self) -> bool {
         self.stream.is_none() || !self.has_given
     }

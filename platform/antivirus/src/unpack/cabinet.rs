@@ -1,19 +1,19 @@
-//! Windows' CAB archives: a table of folders and files, then each folder in blocks. Those that are stored or deflated
-//! (MSZIP) are unpacked; those by LZX or Quantum are not.
+//! Unpacks Windows CAB archives, which consist of a table of folders and files, followed by each folder's blocks.
+//! Stored and deflated (MSZIP) folders are supported; LZX and Quantum are not.
 
 use flate2::{Decompress, FlushDecompress};
 
 use super::part::{Folder, Input, Method, NextStep, Step, Unpacker};
 
-/// Bytes of the header without what is optional.
+/// The size of the header without its optional fields.
 const HEADER_BYTES: usize = 36;
-/// Bytes before the first folder's blocks at most, and folders at most.
+/// The maximum number of bytes before the first folder's blocks.
 const TABLE_BYTES: usize = 1 << 20;
 const MOST_FOLDERS: usize = 4_096;
-/// Bytes of the blocks before to which a deflated one may refer.
+/// The number of bytes of earlier output to which a deflated block may refer.
 const HISTORY: usize = 32 << 10;
 
-/// Whether an archive with a folder begins here.
+/// Returns whether `head` starts a CAB archive that has at least one folder.
 pub(super) fn begins(head: &[u8]) -> bool {
     let has_folder = number::<2>(head, 26).is_some_and(|folders| folders > 0);
     head.starts_with(b"MSCF") && head.len() >= HEADER_BYTES && head[24..26] == [3, 1] && has_folder
@@ -24,7 +24,7 @@ fn number<const BYTES: usize>(bytes: &[u8], at: usize) -> Option<usize> {
     Some(digits.iter().rev().fold(0, |number, byte| (number << 8) | usize::from(*byte)))
 }
 
-/// Keeps the beginning of an archive, up to its first block.
+/// Buffers the start of an archive, up to its first block.
 pub(super) struct Table {
     kept: Vec<u8>,
     wanted: usize,
@@ -32,11 +32,11 @@ pub(super) struct Table {
 
 impl Table {
     pub(super) fn new(head: &[u8]) -> Self {
-        // First the folders, which end where the files begin.
+        // First buffer the folder entries, which end where the file entries begin.
         Self { kept: Vec::new(), wanted: number::<4>(head, 16).unwrap_or(0).clamp(HEADER_BYTES, TABLE_BYTES) }
     }
 
-    /// Returns how many of the bytes were its own.
+    /// Buffers the bytes that belong to the table, and returns their number.
     pub(super) fn take(&mut self, bytes: &[u8]) -> usize {
         let taken = bytes.len().min(self.wanted - self.kept.len());
         self.kept.extend_from_slice(&bytes[..taken]);
@@ -51,7 +51,7 @@ impl Table {
         self.kept.len() == self.wanted
     }
 
-    /// None if the archive can't be unpacked.
+    /// Returns the folders with the sizes of their members, or `None` if the archive cannot be unpacked.
     pub(super) fn folders(&self) -> Option<Vec<Folder>> {
         let mut folders = self.folders_alone()?;
         let (mut at, mut files) = (number::<4>(&self.kept, 16)?, Vec::new());
@@ -60,7 +60,8 @@ impl Table {
             files.push((number::<2>(file, 8)?, number::<4>(file, 4)? as u64, number::<4>(file, 0)? as u64));
             at += 17 + file.get(16..)?.iter().position(|byte| *byte == 0)?;
         }
-        // Equal files may share their bytes. Others must not: a signature could be cut in two.
+        // Identical files may share a byte range. Any other overlap is rejected, because it could split a signature
+        // between two members.
         files.retain(|(_, _, size)| *size > 0);
         files.sort_unstable();
         files.dedup();
@@ -81,7 +82,7 @@ impl Table {
             0 => (HEADER_BYTES, 0, 0),
             // The header, each folder and each block have reserved bytes.
             4 => (HEADER_BYTES + 4 + number::<2>(kept, 36)?, number::<1>(kept, 38)?, number::<1>(kept, 39)?),
-            // It is one volume of several.
+            // The archive is one of several volumes.
             _ => return None,
         };
         let folder = |at: usize| {
@@ -93,20 +94,21 @@ impl Table {
     }
 }
 
-/// Those of a folder.
+/// Describes the blocks of a folder.
 #[derive(Clone, Copy)]
 pub(super) struct Blocks {
     count: usize,
-    /// Bytes between the header of each and its content.
+    /// The number of reserved bytes between each block's header and its data.
     reserved: usize,
     is_deflated: bool,
 }
 
 /// Unpacks a folder.
 pub(super) struct Cabinet {
-    /// Those that have not begun.
+    /// The blocks that have not been started.
     blocks: Blocks,
-    /// Of the present block: bytes that are to come, those that have, and how many it unpacks to.
+    /// The number of packed bytes that the current block still needs. `packed` holds those received, and
+    /// `unpacked_bytes` is the block's unpacked size.
     missing: usize,
     packed: Vec<u8>,
     bytes: usize,
@@ -119,7 +121,7 @@ impl Cabinet {
     }
 
     fn inflate(&mut self, piece: &mut [u8]) -> Option<usize> {
-        // The inflater takes no dictionary, so it gets the history as a stored block before this one.
+        // The inflater does not accept a dictionary, so the history is fed to it as a preceding stored block.
         let (mut inflater, length) = (Decompress::new(false), self.history.len() as u16);
         let stored = [&[0][..], &length.to_le_bytes(), &(!length).to_le_bytes(), &self.history].concat();
         inflater.decompress(&stored, piece, FlushDecompress::None).ok()?;

@@ -5,12 +5,12 @@ use flate2::{Decompress, FlushDecompress, Status};
 use super::part::{Input, NextStep, Step, Unpacker};
 
 const GZIP: &[u8] = b"\x1f\x8b\x08";
-/// Bytes behind a member of gzip: its checksum and length.
+/// The size of a gzip member's trailer, which holds its checksum and length.
 const GZIP_TRAILER: usize = 8;
-/// Bytes of gzip's header at most.
+/// The maximum supported size of a gzip header.
 const LONGEST_HEADER: usize = 1_024;
 
-/// None if no header of gzip begins here, or one that is too long.
+/// Returns the size of the gzip header at the start of `head`, or `None` if there is none or it is too long.
 pub(super) fn gzip_header_bytes(head: &[u8]) -> Option<usize> {
     let head = &head[..head.len().min(LONGEST_HEADER)];
     let flags = *head.strip_prefix(GZIP)?.first()?;
@@ -22,20 +22,22 @@ pub(super) fn gzip_header_bytes(head: &[u8]) -> Option<usize> {
     for _ in 0..u8::from(name) + u8::from(comment) {
         bytes += 1 + head.get(bytes..)?.iter().position(|byte| *byte == 0)?;
     }
-    // Three bytes are in large files by chance, and what follows them must not be passed over as a long header.
+    // The three-byte signature occurs by chance in large files. Without the limit, the data after it would be skipped
+    // as a long header.
     Some(bytes + if checksum { 2 } else { 0 }).filter(|bytes| *bytes <= LONGEST_HEADER)
 }
 
-/// Whether these are the two bytes that zlib puts before what is deflated.
+/// Returns whether `head` starts with a two-byte zlib header.
 pub(super) fn begins_zlib(head: &[u8]) -> bool {
     head.first_chunk().map(|two| u16::from_be_bytes(*two)).is_some_and(|two| two & 0x8f20 == 0x0800 && two % 31 == 0)
 }
 
-/// Its signatures are short enough to be met by chance, so damage only ends it: nobody unpacks what follows damage.
+/// Unpacks deflate and gzip. Their short signatures occur by chance, so invalid data ends the part without marking the
+/// file as damaged. No tool unpacks data that follows such damage.
 pub(super) struct Deflate {
     inflater: Decompress,
     is_gzip: bool,
-    /// A member of gzip may begin here.
+    /// Whether the input is at a position where a gzip member may begin.
     is_between: bool,
     has_unread_member: bool,
 }

@@ -1,4 +1,4 @@
-//! Unpacks the folders of 7z archives: by LZMA or LZMA2, and programs through a filter after that.
+//! Unpacks the folders of 7z archives: LZMA or LZMA2, optionally followed by a filter for executables.
 
 use std::io::{Cursor, Read};
 
@@ -8,13 +8,13 @@ use lzma_rust2::{Action, FilterConfig, FilterType, Lzma2Reader, Lzma2Stream, Lzm
 
 use super::part::{Input, NextStep, Step, Unpacker};
 
-/// Bytes of what was unpacked that are kept at most, as `xz -9` needs them. What refers further back counts as damaged.
+/// The maximum window size, which is enough for `xz -9`. Data that refers further back counts as damaged.
 pub(super) const LARGEST_WINDOW: u32 = 64 << 20;
 const SMALLEST_WINDOW: u32 = 4 << 10;
-/// Bytes of the buffers of BCJ2 itself.
+/// The size of the BCJ2 decoder's own buffers.
 const BCJ2_BUFFERS: u64 = 1 << 20;
 
-/// Bytes of the dictionary that this property of LZMA2 names.
+/// Returns the dictionary size in bytes that an LZMA2 property byte encodes.
 pub(super) fn lzma2_dictionary(property: u8) -> u32 {
     if property >= 40 { u32::MAX } else { (2 | u32::from(property & 1)) << (property / 2 + 11) }
 }
@@ -26,7 +26,6 @@ pub(super) enum Compression {
     Lzma2 { dictionary: u32 },
 }
 
-/// One packed stream.
 #[derive(Clone, Copy)]
 pub(super) struct PackedStream {
     pub(super) compression: Compression,
@@ -45,7 +44,7 @@ impl PackedStream {
         }
     }
 
-    /// Unpacks it from memory, without its filter.
+    /// Returns a reader that decompresses the stream from memory, without applying its filter.
     pub(super) fn reader(&self, packed: Bytes) -> Option<Box<dyn Read + Send>> {
         let packed = Cursor::new(packed);
         Some(match self.compression {
@@ -58,11 +57,11 @@ impl PackedStream {
     }
 }
 
-/// A folder of one packed stream.
+/// Unpacks a folder that consists of one packed stream.
 pub(super) struct SingleStreamFolder {
     decoder: Decoder,
     window: u32,
-    /// Bytes that are still to be taken, and to be given.
+    /// The remaining input. `bytes` is the remaining output.
     packed_bytes: u64,
     bytes: u64,
 }
@@ -118,15 +117,15 @@ impl Unpacker for SingleStreamFolder {
     }
 }
 
-/// Programs whose calls and jumps were taken out, to be compressed by themselves.
+/// The streams of the BCJ2 filter, which extracts the call and jump targets of executables to compress them separately.
 #[derive(Clone)]
 pub(super) struct Bcj2 {
-    /// As they follow each other in the archive: the rest, which addresses were taken out, calls, and jumps.
+    /// In archive order: the main data, the flags that mark the extracted addresses, the calls and the jumps.
     pub(super) streams: [PackedStream; 4],
     pub(super) bytes: u64,
 }
 
-/// A folder by BCJ2. Its streams are needed side by side, so they wait in memory until all have come.
+/// Unpacks a BCJ2 folder. Its streams are read in parallel, so they are buffered until all of them have arrived.
 pub(super) struct Bcj2Folder {
     folder: Bcj2,
     packed_bytes: u64,
@@ -147,7 +146,7 @@ impl Unpacker for Bcj2Folder {
             let given = reader.read(piece).ok()?;
             return Some(Step { taken: 0, given, then: if given == 0 { NextStep::End } else { NextStep::More } });
         }
-        // Its memory has been counted, so it is not much.
+        // This size is bounded, because it was already reserved from the memory budget.
         let missing = self.packed_bytes as usize - self.packed.len();
         let taken = missing.min(input.bytes.len());
         self.packed.reserve_exact(missing);

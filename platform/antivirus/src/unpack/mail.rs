@@ -1,20 +1,20 @@
 //! Decodes e-mail attachments: base64 and quoted-printable, as announced by a header, and uuencode.
 //!
-//! Only that header is looked for, so it does not matter how parts, e-mails and mailboxes lie within each other. The
-//! decoders get the line that has announced them, too, from its first byte or from the end of the line before.
+//! Only the `Content-Transfer-Encoding` header is detected, so the nesting of MIME parts, e-mails and mailboxes does
+//! not matter. A decoder's input starts with the line that announces the encoding, or with the line break before it.
 
 use super::part::{Input, NextStep, Step, Unpacker};
 
 const HEADER: &[u8] = b"content-transfer-encoding";
 
-/// The decoder of the body, if this line of a header says that it is encoded.
+/// Returns a decoder for the body if `line` is a header that announces base64 or quoted-printable.
 pub(super) fn body_behind(line: &[u8]) -> Option<Body> {
     let (name, rest) = line.split_at_checked(HEADER.len())?;
     if !name.eq_ignore_ascii_case(HEADER) {
         return None;
     }
     let value = rest.trim_ascii_start().strip_prefix(b":")?;
-    // A line that begins with a blank continues the one before.
+    // A line that starts with a space or tab continues the previous line.
     let end = value.windows(2).position(|two| two[0] == b'\n' && !matches!(two[1], b' ' | b'\t'));
     let value = &value[..end.unwrap_or(value.len())];
     let names = |word: &[u8]| value.windows(word.len()).any(|part| part.eq_ignore_ascii_case(word));
@@ -26,12 +26,12 @@ pub(super) fn body_behind(line: &[u8]) -> Option<Body> {
     Some(Body { line_ends: 0, encoding })
 }
 
-/// Whether this is the line before a uuencoded file: its permissions and name.
+/// Returns whether `line` is the `begin` line of a uuencoded file, which gives its permissions and name.
 pub(super) fn begins_uuencoded(line: &[u8]) -> bool {
     matches!(line.strip_prefix(b"begin "), Some([b'0'..=b'7', b'0'..=b'7', b'0'..=b'7', b'0'..=b'7' | b' ', ..]))
 }
 
-/// Joins groups of six bits to bytes.
+/// Combines groups of six bits into bytes.
 #[derive(Default)]
 struct Sextets {
     bits: u16,
@@ -46,9 +46,9 @@ impl Sextets {
     }
 }
 
-/// The rest of a header, and the body behind it.
+/// Skips the remaining headers, and decodes the body that follows them.
 pub(super) struct Body {
-    /// How many have followed each other. The second ends the header.
+    /// The number of consecutive line breaks. Two of them end the headers.
     line_ends: u8,
     encoding: Encoding,
 }
@@ -58,7 +58,7 @@ enum Encoding {
     Quoted(Escape),
 }
 
-/// How much of `=C4` or of a soft line break has come.
+/// The part of an escape such as `=C4`, or of a soft line break, that has been read.
 #[derive(Clone, Copy)]
 enum Escape {
     None,
@@ -75,7 +75,8 @@ impl Body {
                 b'0'..=b'9' => letter - b'0' + 52,
                 b'+' => 62,
                 b'/' => 63,
-                // Padding ends a group of four, where there can be any.
+                // Padding ends a group of four characters. It is ignored after the first character, where it is
+                // invalid.
                 b'=' if sextets.count != 6 => {
                     sextets.count = 0;
                     return None;
@@ -104,7 +105,7 @@ impl Unpacker for Body {
         for &letter in input.bytes.iter().take(piece.len()) {
             step.taken += 1;
             match (self.line_ends, letter) {
-                // This is no text any more, and an archive in it would come out damaged.
+                // A zero byte means binary data. Decoding it as text would corrupt any archive in it.
                 (_, 0) if matches!(self.encoding, Encoding::Quoted(_)) => {
                     return Some(Step { then: NextStep::End, ..step });
                 }
@@ -127,11 +128,11 @@ impl Unpacker for Body {
     }
 }
 
-/// Lines of which the first letter says how many bytes they have.
+/// Decodes uuencoded lines. The first character of each line gives its decoded length.
 #[derive(Default)]
 pub(super) struct Uuencoded {
     has_begun: bool,
-    /// Bytes that this line has yet to give; none at its beginning.
+    /// The number of bytes that the current line has yet to produce, or `None` at the start of a line.
     left: Option<u8>,
     sextets: Sextets,
 }

@@ -4,25 +4,26 @@ use super::stream::Stream;
 use super::{FileState, PIECE, StreamPath, cabinet, lzma};
 use crate::packing::Packing;
 
-/// Bytes of memory that each part takes, whatever its format.
+/// The memory that every part needs, regardless of its format.
 const BUFFERS: u64 = 256 << 10;
 
-/// Unpacks one format as its bytes come.
+/// An incremental decoder for one format.
 pub(super) trait Unpacker: Send {
-    /// Takes some of the input, and fills some of the piece. None if it can't go on.
+    /// Consumes some of the input, and writes to `output`. Returns `None` if the data cannot be decoded.
     fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step>;
 
-    /// Whether nothing stays unseen if it gets no further than this.
+    /// Returns whether stopping at this point leaves no data uninspected.
     fn may_end(&self) -> bool {
         false
     }
 
-    /// What it has met that scanners may not unpack as it does.
+    /// Returns a packing that was found and that scanners may not unpack in the same way.
     fn packing(&self) -> Option<Packing> {
         None
     }
 
-    /// Bytes of memory that it has, or will take in its next step. They never get fewer.
+    /// Returns the bytes of memory that the unpacker uses, or will allocate in its next step. The value never
+    /// decreases.
     fn memory(&self) -> u64 {
         0
     }
@@ -30,16 +31,17 @@ pub(super) trait Unpacker: Send {
 
 #[derive(Clone, Copy)]
 pub(super) struct Input<'a> {
-    /// What may be taken now.
+    /// The bytes that may be consumed in this step.
     pub(super) bytes: &'a [u8],
-    /// The same and what follows. Unless `bytes` is empty, it has the whole of a header that begins here.
+    /// `bytes` followed by the lookahead. Unless `bytes` is empty, this contains the whole of any header that begins
+    /// here.
     pub(super) head: &'a [u8],
 }
 
-/// What an unpacker has done. By default it waits for more.
+/// The result of one step of an unpacker. The default value means that it needs more input.
 #[derive(Default)]
 pub(super) struct Step {
-    /// More than it was given, if it passes over what is still to come.
+    /// May exceed the length of the input, to skip bytes that have not arrived yet.
     pub(super) taken: usize,
     pub(super) given: usize,
     pub(super) then: NextStep,
@@ -49,20 +51,20 @@ pub(super) struct Step {
 pub(super) enum NextStep {
     #[default]
     More,
-    /// A block begins, which costs work however short it is.
+    /// A new block begins. It is charged a fixed amount of work, however short it is.
     Block,
-    /// As `Block`, and it may be another file that was appended.
+    /// Like `Block`, but the output may be the start of a concatenated file.
     File,
     End,
 }
 
-/// Members of an archive that are compressed as one, as 7z and CAB call them.
+/// A group of archive members that are compressed together, which 7z and CAB call a folder.
 #[derive(Clone)]
 pub(super) struct Folder {
-    /// From the beginning of the archive.
+    /// The offset from the start of the archive.
     pub(super) offset: u64,
     pub(super) method: Method,
-    /// Of the members in their order. One more has whatever follows.
+    /// The sizes of the members, in order. Any further output forms one more member.
     pub(super) sizes: Vec<u64>,
 }
 
@@ -74,7 +76,7 @@ pub(super) enum Method {
 }
 
 impl Folder {
-    /// Bytes of memory that it takes at most while it waits, with its copy for one reading.
+    /// Returns an upper bound on the memory that a pending folder uses, including its copy for the current pass.
     pub(super) fn memory(&self) -> u64 {
         1_024 + 32 * self.sizes.len() as u64
     }
@@ -94,10 +96,11 @@ impl Method {
 pub(super) struct Part {
     unpacker: Box<dyn Unpacker>,
     piece: Vec<u8>,
-    /// Bytes that the unpacker has taken before they came.
+    /// The number of bytes that the unpacker has consumed in advance, and that must be skipped when they arrive.
     owed: usize,
     held_bytes: u64,
-    /// The member that is unpacked at present, where it is, and how many of its bytes are to come.
+    /// The member that is being unpacked. `path` identifies it, and `remaining` is the number of its bytes still to
+    /// come.
     member: Stream,
     place: StreamPath,
     left: u64,
@@ -111,8 +114,8 @@ impl Part {
         Box::new(Self { unpacker, piece: vec![0; PIECE], owed: 0, held_bytes: 0, member, place, left, sizes })
     }
 
-    /// Takes up to `most` of the bytes. Returns how many were its own, and whether more of them may come: not once it
-    /// has ended, is damaged, or has grown too large.
+    /// Consumes up to `max_bytes` of `bytes`. Returns how many belonged to this part, and whether the part continues.
+    /// It stops when it ends, is damaged or exceeds a budget.
     pub(super) fn take(&mut self, bytes: &[u8], most: usize, found: &mut FileState) -> (usize, bool) {
         let mut at = 0;
         loop {
@@ -147,11 +150,12 @@ impl Part {
             }
             self.owed = step.taken;
         }
-        // Its signature must not be found a second time.
+        // Consume at least one byte, so that the part's signature is not found again.
         (at.max(1).min(most), false)
     }
 
-    /// It is damaged, or the stream that has it ends.
+    /// Called when the data is invalid or the enclosing stream ends. Marks the file as damaged unless the part may end
+    /// here.
     pub(super) fn break_off(&self, found: &mut FileState) {
         if !self.unpacker.may_end() {
             found.packings.add(Packing::Damaged);
@@ -164,7 +168,7 @@ impl Part {
         found.release(self.held_bytes);
     }
 
-    /// Hands the first bytes of the piece to the members whose they are.
+    /// Passes the first `produced` bytes of the output buffer to the members to which they belong.
     fn give(&mut self, given: usize, found: &mut FileState) {
         let mut rest = &self.piece[..given];
         while !rest.is_empty() {

@@ -2,8 +2,8 @@
 
 use flate2::{Decompress, FlushDecompress};
 
-/// Whether the parameters of an attachment begin here, and have a hexadecimal string before its filter is named: clamd
-/// does not find the filter then. XML is let pass, as electronic invoices have it.
+/// Returns whether `head` starts an attachment's parameters that have a hexadecimal string before `/Filter`. clamd does
+/// not find the filter in that case. XML attachments are exempt, because electronic invoices use them.
 pub(super) fn hides_attachment(head: &[u8]) -> bool {
     let Some(rest) = head.strip_prefix(b"/Params").filter(|rest| rest.trim_ascii_start().starts_with(b"<<")) else {
         return false;
@@ -18,7 +18,7 @@ pub(super) fn hides_attachment(head: &[u8]) -> bool {
 
 fn is_xml(deflated: &[u8]) -> bool {
     let mut first = [0; 8];
-    // What is cut or damaged gives its first bytes all the same, or leaves the zeros.
+    // Ignore errors: truncated or damaged data either still yields its first bytes, or leaves the zeros.
     let _ = Decompress::new(true).decompress(deflated, &mut first, FlushDecompress::None);
     first.starts_with(b"<?xml") || first == *b"\xef\xbb\xbf<?xml"
 }

@@ -10,13 +10,12 @@ use super::lzma::{Bcj2, Compression, PackedStream, lzma2_dictionary};
 use super::part::{Folder, Method};
 use crate::zip::crc32;
 
-/// What an archive begins with.
 pub(super) const SIGNATURE: &[u8] = b"7z\xbc\xaf\x27\x1c";
-/// Bytes of the part that says where the header is.
+/// The size of the start header, which gives the position of the main header.
 const START_BYTES: u64 = 32;
-/// Bytes of a header that are kept, as many of what is before it, and as many of what it unpacks to.
+/// The limit on each of three buffers: the header, the data before it, and the decompressed header.
 pub(super) const HEADER_BYTES: u64 = 1 << 20;
-/// Folders of an archive at most: it has one for each file unless it is solid.
+/// The maximum number of folders in an archive. An archive that is not solid has one folder per file.
 const MOST_FOLDERS: u64 = 16_384;
 
 const COPY: &[u8] = &[0];
@@ -26,7 +25,7 @@ const BCJ: &[u8] = &[3, 3, 1, 3];
 const BCJ2: &[u8] = &[3, 3, 1, 0x1b];
 const ARM: &[u8] = &[3, 3, 5, 1];
 
-// What the parts of a header begin with.
+// The ids that introduce the sections of a header.
 const END: u8 = 0;
 const HEADER: u8 = 1;
 const STREAMS: u8 = 4;
@@ -41,11 +40,11 @@ const UNPACKED_SIZES: u8 = 12;
 const MEMBER_COUNTS: u8 = 13;
 const ENCODED_HEADER: u8 = 0x17;
 
-/// Keeps the end of an archive that goes by.
+/// Buffers the end of an archive while the archive is streamed.
 pub(super) struct Tail {
-    /// Bytes of the archive that have gone by.
+    /// The number of the archive's bytes consumed so far.
     seen: u64,
-    /// Where that begins which is kept, where the header does, and where it ends.
+    /// The offset at which buffering starts. The header spans from `header_from` to `end`.
     kept_from: u64,
     header_from: u64,
     end: u64,
@@ -53,7 +52,8 @@ pub(super) struct Tail {
 }
 
 impl Tail {
-    /// Of an archive that begins so; none if this is only its signature, as programs have it that know the format.
+    /// Parses the start header. Returns `None` if its checksum is wrong, as when a program that handles 7z merely
+    /// contains the signature.
     pub(super) fn of(start: &[u8]) -> Option<Self> {
         let number = |at: usize| Some(u64::from_le_bytes(*start.get(at..)?.first_chunk()?));
         if crc32(start.get(12..32)?).to_le_bytes() != start[8..12] {
@@ -64,7 +64,7 @@ impl Tail {
         Some(Self { seen: 0, kept_from: header_from.saturating_sub(HEADER_BYTES), header_from, end, kept: Vec::new() })
     }
 
-    /// Returns how many of the bytes were the archive's.
+    /// Consumes the bytes that belong to the archive, and returns their number.
     pub(super) fn take(&mut self, bytes: &[u8]) -> usize {
         let within = |offset: u64| offset.saturating_sub(self.seen).min(bytes.len() as u64) as usize;
         let taken = within(self.end);
@@ -77,7 +77,8 @@ impl Tail {
         self.seen == self.end
     }
 
-    /// None unless all methods are those of 7-Zip's own library for unpacking, which scanners have.
+    /// Parses the buffered header. Returns `None` unless all methods are supported by 7-Zip's own decoding library,
+    /// which scanners use.
     pub(super) fn folders(&self) -> Option<Vec<Folder>> {
         let unpacked;
         let header = match &self.kept[(self.header_from - self.kept_from) as usize..] {
@@ -109,7 +110,7 @@ impl Tail {
     }
 }
 
-/// One step of unpacking.
+/// One stage in decoding a folder.
 struct Coder<'header> {
     method: &'header [u8],
     properties: &'header [u8],
@@ -119,7 +120,7 @@ impl Coder<'_> {
     fn compression(&self) -> Option<Compression> {
         match (self.method, self.properties) {
             (COPY, _) => Some(Compression::None),
-            // More than four bits of context would take megabytes of probabilities.
+            // More than four context bits would need megabytes of probability tables.
             (LZMA, &[properties, a, b, c, d]) if properties % 9 + properties / 9 % 5 <= 4 => {
                 Some(Compression::Lzma { properties, dictionary: u32::from_le_bytes([a, b, c, d]) })
             }
@@ -129,16 +130,18 @@ impl Coder<'_> {
     }
 }
 
-/// The steps by which a folder is unpacked. Each has one output.
+/// The coders that decode a folder. Each coder has one output.
 struct Steps<'header> {
     coders: Vec<Coder<'header>>,
-    /// Pairs of an input and the output that it is, then the inputs that are packed streams if these are several.
+    /// Pairs of an input and the output that feeds it. If there are several packed streams, the inputs that read them
+    /// follow.
     wiring: Vec<u64>,
     packed_streams: u64,
 }
 
 impl Steps<'_> {
-    /// None unless files are packed as 7-Zip does it if not told otherwise: once, and programs through a filter before.
+    /// Returns `None` unless the folder uses 7-Zip's defaults: one compression stage, preceded by a filter for
+    /// executables.
     fn method(&self, packed_sizes: &[u64], sizes: &[u64]) -> Option<Method> {
         let coded = |coder: usize, packed: usize, filter: Option<FilterType>| {
             let compression = self.coders[coder].compression()?;
@@ -164,7 +167,8 @@ impl Steps<'_> {
     }
 }
 
-/// What is left of a header. Each step takes a byte at least, so no count that it names makes a loop long.
+/// The unparsed rest of a header. Every read consumes at least one byte, so a huge count in the header cannot cause a
+/// long loop.
 struct Reader<'header>(&'header [u8]);
 
 impl<'header> Reader<'header> {
@@ -180,7 +184,7 @@ impl<'header> Reader<'header> {
         (self.byte()? == byte).then_some(())
     }
 
-    /// The ones at the top of the first byte say how many follow.
+    /// Reads a variable-length integer. The leading one bits of the first byte give the number of further bytes.
     fn number(&mut self) -> Option<u64> {
         let first = self.byte()?;
         let more = first.leading_ones();
@@ -192,15 +196,15 @@ impl<'header> Reader<'header> {
         (0..count).map(|_| self.number()).collect()
     }
 
-    /// Takes this byte if it is the next.
+    /// Consumes the next byte if it equals `byte`, and returns whether it did.
     fn has(&mut self, byte: u8) -> bool {
         self.0.first() == Some(&byte) && self.byte().is_some()
     }
 
-    /// Passes over the checksums of so many streams, if there are any, and over the end of this part of the header.
+    /// Skips the checksums of `count` streams, if present, and the section's end marker.
     fn end_with_checksums(&mut self, count: u64) -> Option<()> {
         if self.has(CHECKSUMS) {
-            // All have one, or a bit for each says whether.
+            // Either all streams have a checksum, or a bitmap marks those that do.
             let known = match self.byte()? {
                 0 => self.bytes(count.div_ceil(8))?.iter().map(|bits| u64::from(bits.count_ones())).sum(),
                 _ => count,
@@ -219,7 +223,7 @@ impl<'header> Reader<'header> {
         self.expect(UNPACK_INFO)?;
         self.expect(FOLDERS)?;
         let count = self.number().filter(|count| *count <= MOST_FOLDERS)?;
-        // They follow here, and are not in another stream.
+        // Zero means that the folders follow inline, instead of in an external stream.
         self.expect(0)?;
         let all_steps = (0..count).map(|_| self.steps()).collect::<Option<Vec<_>>>()?;
         self.expect(UNPACKED_SIZES)?;
