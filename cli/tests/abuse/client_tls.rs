@@ -1,4 +1,4 @@
-//! A router's listeners under TLS: open to everybody, but to no protocol of the last century, and to nobody for ever.
+//! Abuse of a router's TLS listeners, which accept any client but refuse obsolete protocols and time out handshakes.
 
 use std::time::Instant;
 
@@ -10,13 +10,13 @@ use tokio::{
 
 use crate::{PATIENCE, Target, http2, keep::keep, raw, tls, websocket};
 
-/// The type of a TLS record that carries a handshake: what a server begins with that takes the client's version and words.
+/// The content type of a TLS handshake record. A server's response starts with it if the `ClientHello` is accepted.
 const HANDSHAKE: u8 = 0x16;
-/// What the certificate is for.
+/// The name on the router's certificate.
 const NAME: &str = "127.0.0.1";
 const TLS12: [u8; 2] = [3, 3];
 
-/// Handshakes that stop after the first bytes, at each listener more than it has under way at once.
+/// Stalls more handshakes at each listener than it allows to be in progress at once.
 pub(crate) async fn slow_handshakes(target: &Target<'_>) -> u64 {
     let mut opened = 0;
     for address in [&target.tls.grpc, &target.tls.ws] {
@@ -29,22 +29,22 @@ pub(crate) async fn slow_handshakes(target: &Target<'_>) -> u64 {
     opened
 }
 
-/// No TLS, SSL 3.0, TLS 1.0 and 1.1.
+/// Tries plaintext, SSL 3.0, TLS 1.0 and TLS 1.1.
 pub(crate) async fn downgrade(target: &Target<'_>) -> u64 {
     let old = [[3, 0], [3, 1], [3, 2]].map(|version| client_hello(version, &[]));
     let plain = [http2::opening(), websocket::UPGRADE.to_vec()];
     refused(target, &[&old[..], &plain[..]].concat()).await
 }
 
-/// Another server's name, names whose lengths lie, records that are too long, and what is no message at all.
+/// Tries a wrong server name, extensions with false lengths, an oversized record, and garbage.
 pub(crate) async fn wrong_words(target: &Target<'_>) -> u64 {
     for address in [&target.tls.grpc, &target.tls.ws] {
         let config = tls::builder(&target.tls.ca, rustls::DEFAULT_VERSIONS).with_no_client_auth();
         let other = tls::shake(address, "elsewhere.example", config).await;
-        assert!(other.is_err(), "the certificate is for one name, whichever is asked for");
+        assert!(other.is_err(), "the certificate is not valid for another name");
     }
     let garbage = [
-        // server_name: a list of 255 bytes in an extension of 5; an extension that is longer than all of them.
+        // A server_name list of 255 bytes in a 5-byte extension; an extension that is longer than the extension block.
         client_hello(TLS12, &[0, 0, 0, 5, 0, 0xff, 0, 0, 1]),
         client_hello(TLS12, &[0, 0, 0xff, 0xff, 0]),
         [&[HANDSHAKE, 3, 1, 0xff, 0xff][..], &[1; 1 << 10]].concat(),
@@ -53,32 +53,32 @@ pub(crate) async fn wrong_words(target: &Target<'_>) -> u64 {
     2 + refused(target, &garbage).await
 }
 
-/// At both listeners each of these is refused, and newcomers get in.
+/// Asserts that both listeners refuse each opening, and still accept new clients.
 async fn refused(target: &Target<'_>, openings: &[Vec<u8>]) -> u64 {
     for address in [&target.tls.grpc, &target.tls.ws] {
         for bytes in openings {
             let answer = answered(address, bytes).await;
-            assert_ne!(answer.first(), Some(&HANDSHAKE), "{bytes:02x?} begins no session");
+            assert_ne!(answer.first(), Some(&HANDSHAKE), "{bytes:02x?} must not start a session");
         }
     }
     newcomers(target).await;
     2 * openings.len() as u64
 }
 
-/// What is answered to these bytes until the router ends the connection.
+/// Sends `bytes`, and returns everything that the router sends until it closes the connection.
 async fn answered(address: &str, bytes: &[u8]) -> Vec<u8> {
     let mut stream = raw::dial_from_elsewhere(address).await;
     let mut answer = Vec::new();
     let asks = async {
-        // A reset is an end, too.
+        // A connection reset counts as a close.
         let _ = stream.write_all(bytes).await;
         let _ = stream.read_to_end(&mut answer).await;
     };
-    timeout(PATIENCE, asks).await.expect("the router ends what is no handshake");
+    timeout(PATIENCE, asks).await.expect("the router closes an invalid handshake");
     answer
 }
 
-/// Whoever does it right gets in at both listeners, and need not wait until the time of others is over.
+/// Asserts that both listeners serve a well-behaved client without waiting for stalled handshakes to time out.
 async fn newcomers(target: &Target<'_>) {
     let http2 = http2::opening();
     for (address, opening) in [(&target.tls.grpc, &http2[..]), (&target.tls.ws, websocket::UPGRADE)] {
@@ -90,7 +90,7 @@ async fn newcomers(target: &Target<'_>) {
     }
 }
 
-/// A ClientHello of this version, in its record; see RFC 5246, section 7.4.1.2.
+/// Builds a record with a ClientHello of this version; see RFC 5246, section 7.4.1.2.
 fn client_hello(version: [u8; 2], extensions: &[u8]) -> Vec<u8> {
     // The random bytes; no session; two suites with AES-128, by RSA and ECDHE; no compression.
     let head = [&version[..], &[7; 32], &[0], &[0, 4, 0x00, 0x2f, 0xc0, 0x13], &[1, 0]].concat();

@@ -1,4 +1,4 @@
-//! A router that may open few descriptors, and a storm that takes them all.
+//! A connection storm that exhausts the file descriptors of a router with a low limit.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -12,12 +12,12 @@ use crate::{
     raw,
 };
 
-/// Descriptors that the router may have open.
+/// The router's limit on open file descriptors.
 const LIMIT: usize = 400;
-/// Connections of the storm: all that the router can take, and some that wait in the kernel's backlog.
+/// The storm's connection count: enough to exhaust the router, with some left waiting in the kernel's backlog.
 const STORM: usize = LIMIT + 100;
 
-/// Who was there before the storm goes on talking; when it is over, others get in.
+/// Checks that existing sessions keep working during the storm, and that new clients can connect after it.
 pub(crate) async fn storm(target: &Target<'_>) -> u64 {
     let small = ExtraRouter::start(target.cluster, &[]);
     let router = &small.router;
@@ -36,7 +36,7 @@ pub(crate) async fn storm(target: &Target<'_>) -> u64 {
         for _ in 0..SERVED {
             last = speaker.say(&room, "words in a storm").await.seq;
         }
-        // 1 is the room, which was there before the listener; 2 the invitation.
+        // Seq 1 is the room's creation, which the listener cannot see. Seq 2 is the invitation.
         listener.events(&room, 2, last).await;
         target.served().await;
     };
@@ -52,13 +52,13 @@ async fn session(target: &Target<'_>, router: &Router, over: Over, subject: &str
     Person::hello(Conn::open(over, router).await, target.cluster.token(subject), &[]).await.expect("a session")
 }
 
-/// From now on the process opens no more than [`LIMIT`]; what it may ask for stays as it is, which is what it got from us.
+/// Lowers the process's soft limit on descriptors to [`LIMIT`], and keeps the hard limit that it inherited.
 fn limit(pid: u32) {
     let limit = Rlimit { current: Some(LIMIT as u64), maximum: getrlimit(Resource::Nofile).maximum };
     prlimit(Pid::from_raw(pid as i32), Resource::Nofile, limit).expect("a process of ours");
 }
 
-/// How many a process has open.
+/// Returns the number of file descriptors that a process has open.
 fn descriptors(pid: u32) -> usize {
-    std::fs::read_dir(format!("/proc/{pid}/fd")).expect("it runs").count()
+    std::fs::read_dir(format!("/proc/{pid}/fd")).expect("the process is running").count()
 }

@@ -1,4 +1,4 @@
-//! Work that is permitted, and far too much of it.
+//! A flood of valid, permitted requests.
 
 use futures_util::future::join_all;
 use hansard_proto::v1::{
@@ -11,15 +11,16 @@ use crate::{
     harness::{Conn, Over, Person, reason, request_id},
 };
 
-/// Sessions of the one who floods: together they may have twice as much unanswered as a node takes from a router.
+/// The flooding user's session count. Together they can have twice as many requests in flight as a node accepts from a
+/// router.
 const SESSIONS: usize = 64;
-/// What each may have unanswered.
+/// The maximum number of requests in flight per session.
 const UNANSWERED: usize = 256;
 /// Slots of the table that maps rooms to shards; see docs/integrate/protocol.md and ARCHITECTURE.md.
 const SLOTS: usize = 4_096;
 
-/// A good token sends all that it may in many sessions, in a room of the shard that the honest talk in. Nobody but the
-/// sender is refused: the honest take a refusal for a failure.
+/// Floods a room in the honest users' shard from many sessions of one valid token. Only the flooder may be refused: the
+/// honest users treat a refusal as a test failure.
 pub(crate) async fn permitted_sends(target: &Target<'_>) -> u64 {
     let mut mallory = Person::connect(target.cluster, Over::Grpc, 0, "mallory").await;
     let room = room_beside(&mut mallory, &target.room).await;
@@ -32,7 +33,7 @@ pub(crate) async fn permitted_sends(target: &Target<'_>) -> u64 {
     sent.into_iter().sum()
 }
 
-/// Sends all that a session may have unanswered, and hears of each.
+/// Sends the maximum number of requests that a session may have in flight, and waits for every response.
 async fn flood(target: &Target<'_>, room: &str) -> u64 {
     let token = target.cluster.token("mallory");
     let conn = Conn::open(Over::Grpc, &target.cluster.ready.routers[0]).await;
@@ -43,22 +44,22 @@ async fn flood(target: &Target<'_>, room: &str) -> u64 {
         session.conn.send(Up::Send(send)).await;
     }
     for _ in 0..UNANSWERED {
-        match session.conn.recv().await.expect("the session stands") {
+        match session.conn.recv().await.expect("the session stays open") {
             Down::Ack(_) => {}
             Down::Refusal(refusal) => {
                 let why = reason(&refusal.status.unwrap_or_default());
                 assert!(matches!(why.as_str(), "OVERLOADED" | "OUTCOME_UNKNOWN" | "DEADLINE_EXCEEDED"), "{why}");
             }
-            other => panic!("{other:?} is no answer to a send"),
+            other => panic!("{other:?} is not a response to a send"),
         }
     }
     UNANSWERED as u64
 }
 
-/// A new room in the same shard as another one. Ids are drawn, so it takes as many tries as there are shards.
+/// Creates a room in the same shard as `other`. Room ids are random, so this takes about one attempt per shard.
 async fn room_beside(person: &mut Person, other: &str) -> String {
     let asked = GetClusterStatusRequest {};
-    let status: GetClusterStatusResponse = person.call("ClusterService/GetClusterStatus", &asked).await.expect("told");
+    let status: GetClusterStatusResponse = person.call("ClusterService/GetClusterStatus", &asked).await.expect("the cluster status");
     let shards = status.shards.iter().filter(|shard| shard.name != "meta").count();
     let shard_of = |room: &str| usize::from_str_radix(&room[..3], 16).expect("an id") * shards / SLOTS;
     loop {

@@ -1,4 +1,4 @@
-//! People who do nothing wrong: one speaks all the time, one listens to each word.
+//! Two well-behaved users: one sends messages continuously, and the other receives them all.
 
 use std::{
     sync::{
@@ -13,16 +13,15 @@ use tokio::{sync::Notify, task::JoinHandle};
 
 use crate::harness::{Cluster, Over, PATIENCE, Person};
 
-/// Between two messages.
+/// The pause between two messages.
 const PAUSE: Duration = Duration::from_millis(10);
-/// Between two pings of the listener: a router ends a session that is silent for a minute.
+/// The interval between the listener's pings. A router closes a session that is silent for a minute.
 const PING_INTERVAL: Duration = Duration::from_secs(10);
 
-/// See the module.
 pub(crate) struct Honest {
     shared: Arc<Shared>,
     room: String,
-    /// Gives the seq of the last message.
+    /// Returns the seq of the last message.
     speaker: JoinHandle<u64>,
 }
 
@@ -33,7 +32,7 @@ struct Shared {
     stop: AtomicBool,
 }
 
-/// How the honest fared for a while.
+/// The honest users' ack count and latency over a period.
 pub(crate) struct Window {
     pub(crate) acks: usize,
     pub(crate) p99: Duration,
@@ -41,7 +40,7 @@ pub(crate) struct Window {
 }
 
 impl Honest {
-    /// Alice and Bob in a private room, at the router that will be abused.
+    /// Connects Alice and Bob to the router under attack, and starts their conversation in a private room.
     pub(crate) async fn start(cluster: &Cluster) -> Honest {
         let mut alice = Person::connect(cluster, Over::Grpc, 0, "alice").await;
         let mut listener = Person::connect(cluster, Over::WebSocketJson, 0, "bob").await;
@@ -53,29 +52,28 @@ impl Honest {
         Honest { shared, room, speaker }
     }
 
-    /// Their room.
     pub(crate) fn room(&self) -> String {
         self.room.clone()
     }
 
-    /// Acks since the last window.
+    /// Returns the number of acks in the current window.
     pub(crate) fn acks(&self) -> usize {
         self.shared.waits.lock().unwrap().len()
     }
 
-    /// Waits for so many acks since the last window.
+    /// Waits until the current window has `acks` acks.
     pub(crate) async fn served(&self, acks: usize) {
         while self.acks() < acks {
             tokio::time::timeout(PATIENCE, self.shared.acked.notified()).await.expect("an ack within a minute");
         }
     }
 
-    /// Waits for so many acks from now on.
+    /// Waits for `acks` more acks.
     pub(crate) async fn served_again(&self, acks: usize) {
         self.served(self.acks() + acks).await;
     }
 
-    /// How it went since the last window.
+    /// Returns the statistics of the current window, and starts a new window.
     pub(crate) fn window(&self) -> Window {
         let mut waits = std::mem::take(&mut *self.shared.waits.lock().unwrap());
         waits.sort_unstable();
@@ -84,11 +82,11 @@ impl Honest {
         Window { acks: waits.len(), p99, worst }
     }
 
-    /// Ends the talk. Says how many messages there were: the listener has heard each once, in order.
+    /// Stops the conversation and returns the number of messages. The listener has received each once, in order.
     pub(crate) async fn stop(self) -> u64 {
         self.shared.stop.store(true, Ordering::Relaxed);
         let last = self.speaker.await.expect("the speaker was served to the end");
-        // 1 is the room, which was there before the listener; 2 the invitation.
+        // Seq 1 is the room's creation, which the listener cannot see. Seq 2 is the invitation.
         last - 2
     }
 }

@@ -1,4 +1,4 @@
-//! HTTP/2, frame by frame, as no client library would let one.
+//! Hand-built HTTP/2 frames that no client library would send.
 
 use crate::{Target, raw::flood};
 
@@ -38,14 +38,14 @@ fn headers(path: &str) -> Vec<u8> {
     block
 }
 
-/// A literal that is not indexed, after the bytes that say its name.
+/// Appends a header literal that is not indexed. `name` is the already encoded name.
 fn literal(block: &mut Vec<u8>, name: &[u8], value: &str) {
     block.extend(name);
     let mut length = value.len();
     if length < 0x7f {
         block.push(length as u8);
     } else {
-        // Beyond its prefix of 7 bits a length goes on in groups of 7, the lowest first.
+        // A length that exceeds the 7-bit prefix continues in groups of 7 bits, lowest first.
         block.push(0x7f);
         length -= 0x7f;
         while length >= 0x80 {
@@ -57,19 +57,19 @@ fn literal(block: &mut Vec<u8>, name: &[u8], value: &str) {
     block.extend(value.as_bytes());
 }
 
-/// A call's HEADERS frame, its body to follow.
+/// The HEADERS frame of a call whose body is still to come.
 pub(crate) fn request(stream: u32, path: &str) -> Vec<u8> {
     frame(HEADERS, END_HEADERS, stream, &headers(path))
 }
 
-/// The same with a token.
+/// Like [`request`], with a bearer token.
 pub(crate) fn request_as(stream: u32, path: &str, token: &str) -> Vec<u8> {
     let mut block = headers(path);
     literal(&mut block, &[0x0f, 0x08], &format!("Bearer {token}"));
     frame(HEADERS, END_HEADERS, stream, &block)
 }
 
-/// So many streams, each followed by `then` of its id.
+/// Opens `count` streams. The HEADERS frame of each is followed by `then(stream_id)`.
 fn streams(count: u32, then: impl Fn(u32) -> Vec<u8>) -> Vec<u8> {
     (0..count)
         .map(|n| 2 * n + 1)
@@ -84,29 +84,29 @@ pub(crate) async fn rapid_reset(target: &Target<'_>) -> u64 {
     5_000
 }
 
-/// A header block that is continued without end.
+/// An endless series of CONTINUATION frames.
 pub(crate) async fn continuation_flood(target: &Target<'_>) -> u64 {
     let opening = [opening(), frame(HEADERS, 0, 1, &headers("/x"))].concat();
-    // A literal header of 200 bytes in each.
+    // Each frame has a literal header of 200 bytes.
     let literal = [&b"\x00\x01x\x7f\x49"[..], &[b'v'; 200]].concat();
     let flood = flood(&target.grpc, &opening, &frame(CONTINUATION, 0, 1, &literal), 50_000, true).await;
-    assert!(flood.ended, "headers without end are not taken for ever");
+    assert!(flood.ended, "an endless header block closes the connection");
     flood.written
 }
 
-/// Settings, each of which must be acknowledged.
+/// A flood of SETTINGS frames, each of which the server must acknowledge.
 pub(crate) async fn settings_flood(target: &Target<'_>) -> u64 {
     let chunk = frame(SETTINGS, 0, 0, &[]).repeat(100);
     100 * flood(&target.grpc, &opening(), &chunk, 200, false).await.written
 }
 
-/// Pings whose answers nobody reads.
+/// A flood of pings whose responses are never read.
 pub(crate) async fn ping_flood(target: &Target<'_>) -> u64 {
     let chunk = frame(PING, 0, 0, &[7; 8]).repeat(100);
     100 * flood(&target.grpc, &opening(), &chunk, 500, false).await.written
 }
 
-/// A header of 3 KiB in the dynamic table, and requests that name it a thousand times each.
+/// A 3 KiB header in the dynamic table, and requests that each refer to it a thousand times.
 pub(crate) async fn header_bomb(target: &Target<'_>) -> u64 {
     // Literal with indexing, new name; the length 3,000 is 127 + 2,873 as a varint with a 7-bit prefix.
     let mut first = headers("/x");
@@ -120,11 +120,11 @@ pub(crate) async fn header_bomb(target: &Target<'_>) -> u64 {
     200
 }
 
-/// A window that grows beyond what the protocol allows.
+/// A flow-control window that grows beyond the protocol's maximum.
 pub(crate) async fn window_overflow(target: &Target<'_>) -> u64 {
     let update = frame(WINDOW_UPDATE, 0, 0, &0x7fff_ffffu32.to_be_bytes());
     let flood = flood(&target.grpc, &opening(), &update, 3, true).await;
-    assert!(flood.ended, "a window that overflows is an error of the connection");
+    assert!(flood.ended, "a window overflow is a connection error");
     flood.written
 }
 
@@ -134,14 +134,14 @@ pub(crate) async fn streams_without_end(target: &Target<'_>) -> u64 {
     2_000
 }
 
-/// A message that says it has a gigabyte, and comes.
+/// A message that declares a length of one gigabyte, followed by data.
 pub(crate) async fn oversized_message(target: &Target<'_>) -> u64 {
     let mut bytes = [opening(), request(1, "/hansard.v1.RoomService/ListRooms")].concat();
     bytes.extend(frame(DATA, 0, 1, &[0, 0x40, 0, 0, 0]));
     flood(&target.grpc, &bytes, &frame(DATA, 0, 1, &[0; 8 << 10]), 64, true).await.written
 }
 
-/// Messages that end before their length.
+/// Messages that are shorter than their declared length.
 pub(crate) async fn truncated_messages(target: &Target<'_>) -> u64 {
     const END_STREAM: u8 = 0x1;
     let chunk = streams(100, |id| frame(DATA, END_STREAM, id, &[0, 0, 0, 0, 9, 1, 2]));

@@ -1,4 +1,4 @@
-//! Connections that stay, whether they are wanted or not.
+//! Holds connections open, and reconnects when the server closes them.
 
 use std::{
     future::{Future, pending},
@@ -12,13 +12,13 @@ use tokio::{
     net::TcpStream,
 };
 
-/// How often an attacker comes back after the server has ended its connection.
+/// How many times an attacker reconnects after the server has closed its connection.
 const AGAIN: usize = 3;
-/// Between two drops of what a slow client says.
+/// The interval between a slow client's writes.
 const DRIP: Duration = Duration::from_millis(20);
 
-/// Opens so many connections, and keeps them all until what goes on beside them is done; each says `drip` again and again. What
-/// the server ends is opened again, [`AGAIN`] times at most. Gives how many were opened.
+/// Opens `count` connections and holds them until `meanwhile` completes. Each writes `drip` repeatedly, and is reopened
+/// up to [`MAX_RECONNECTS`] times if the server closes it. Returns the total number opened.
 pub(crate) async fn keep<F>(count: usize, open: impl Fn() -> F, drip: &[u8], beside: impl Future<Output = ()>) -> u64
 where
     F: Future<Output = TcpStream>,
@@ -47,7 +47,7 @@ where
     opened.load(Ordering::Relaxed)
 }
 
-/// Reads what comes, until the server has ended the connection.
+/// Writes `drip` periodically and discards all input, until the server closes the connection.
 async fn until_ended(mut stream: TcpStream, drip: &[u8]) {
     let mut sink = [0; 1 << 10];
     let mut tick = tokio::time::interval(DRIP);

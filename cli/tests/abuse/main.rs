@@ -1,8 +1,9 @@
-//! What strangers, broken clients and people with bad intent do to a router and to nodes, while honest people talk.
+//! Abuses a router and the nodes as strangers, broken clients and malicious users would, while honest users chat.
 //!
-//! Each pattern goes on until the honest have been served so many times beside it, and as long as `ABUSE_SECONDS` says (0 by
-//! default: a sample); `ABUSE_ONLY` names a part of those that are wanted. Nothing may crash, memory is bounded, and each honest message arrives once, in order.
-//! `scripts/cargo.sh test --test abuse -- --nocapture` prints the table.
+//! Each pattern repeats until the honest users have received [`MIN_ACKS`] acks, and for at least `ABUSE_SECONDS`
+//! (default 0). `ABUSE_ONLY` selects the patterns whose names contain its value. No process may crash, memory must stay
+//! bounded, and each honest message must arrive once, in order. `scripts/cargo.sh test --test abuse -- --nocapture`
+//! prints the results.
 
 #![allow(clippy::result_large_err)]
 
@@ -28,37 +29,37 @@ use harness::{Cluster, PATIENCE, TlsRouter};
 use honest::Honest;
 use watch::Watch;
 
-/// Acks that the honest must get beside each pattern.
+/// The number of acks that the honest users must receive during each pattern.
 const SERVED: usize = 25;
-/// How much more a process may have at the end than at the beginning: caches that fill, queues at their bounds, and what
-/// the allocator keeps of them.
+/// The maximum growth of a process's memory over the whole run, in bytes. It allows for full caches, full queues, and
+/// memory that the allocator retains.
 const GROWTH: u64 = 64 << 20;
-/// Committed messages fill a node's caches, which hold over 512 MiB by default. These sizes fit within [`GROWTH`], so
-/// that the bound holds for a run of any length.
+/// Committed messages fill a node's caches, which hold over 512 MiB by default. These sizes fit within [`MAX_GROWTH`],
+/// so that the bound holds for a run of any length.
 const SMALL_CACHES: &str = "block_cache_bytes = 8388608\nwrite_buffer_bytes = 12582912\nlog_cache_bytes = 1048576";
-/// How much more it may have for a moment: the most that a pattern here can fill are the bodies of a router's unary calls,
-/// 4,096 of 64 KiB (docs/load-test/performance.md, Memory).
+/// The maximum temporary growth of a process's memory, in bytes. The largest buffers that a pattern can fill are the
+/// bodies of a router's unary calls: 4,096 of 64 KiB (docs/load-test/performance.md, Memory).
 const PEAK: u64 = 256 << 20;
-/// Beyond this an honest ack is a failure, however slow the machine.
+/// An honest user's ack that takes longer than this fails the test, however slow the machine is.
 const WORST: Duration = Duration::from_secs(5);
 
-/// What patterns are aimed at.
+/// The cluster and addresses that the patterns attack.
 struct Target<'a> {
     cluster: &'a Cluster,
-    /// Who must be served beside them.
+    /// The users who must still be served during an attack.
     honest: &'a Honest,
-    /// `host:port` of the router's gRPC, of its WebSocket, of its metrics, and of a node's own port.
+    /// `host:port` of the router's gRPC, WebSocket and metrics listeners, and of a node's RPC port.
     grpc: String,
     ws: String,
     metrics: String,
     node: String,
-    /// Another router, whose clients come over TLS.
+    /// A second router, whose clients connect over TLS.
     tls: Listeners,
-    /// A private room that is nobody else's business.
+    /// The honest users' private room.
     room: String,
 }
 
-/// `host:port` of a router's gRPC and of its WebSocket, and the authority behind its certificate, PEM.
+/// `host:port` of a router's gRPC and WebSocket listeners, and the PEM file of its certificate authority.
 struct Listeners {
     grpc: String,
     ws: String,
@@ -73,10 +74,10 @@ macro_rules! patterns {
     };
 }
 
-// Promise clients-are-isolated: 31 patterns of abuse crash nothing and cost bounded memory, and honest clients are
-// served beside them.
+// Promise clients-are-isolated: 31 abuse patterns crash nothing and use bounded memory, and honest clients are served
+// meanwhile.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn abuse_harms_nobody_and_costs_bounded_memory() {
+async fn honest_clients_are_served_under_abuse_with_bounded_memory() {
     let patterns = patterns! {
         "rapid reset" => http2::rapid_reset,
         "CONTINUATION flood" => http2::continuation_flood,
@@ -94,7 +95,7 @@ async fn abuse_harms_nobody_and_costs_bounded_memory() {
         "slow bodies" => raw::slow_bodies,
         "WebSocket: broken frames" => websocket::broken_frames,
         "WebSocket: message without end" => websocket::message_without_end,
-        "WebSocket: nobody says hello" => websocket::silent_sessions,
+        "WebSocket: no hello" => websocket::silent_sessions,
         "WebSocket: PING flood" => websocket::ping_flood,
         "forged tokens" => people::forged_tokens,
         "revoked and expired tokens" => tokens::replayed,
@@ -110,7 +111,7 @@ async fn abuse_harms_nobody_and_costs_bounded_memory() {
         "clients' TLS: none, and old versions" => client_tls::downgrade,
         "clients' TLS: wrong names, garbage" => client_tls::wrong_words,
     };
-    // An index that is built meanwhile takes memory of its own.
+    // Search is off, because building the index would use additional memory.
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--no-search", "--node-setting", SMALL_CACHES]);
     let honest = Honest::start(&cluster).await;
     let tls = TlsRouter::start(&cluster);
@@ -133,7 +134,7 @@ async fn abuse_harms_nobody_and_costs_bounded_memory() {
         watch.forget_peaks();
         while honest.acks() < SERVED || tokio::time::Instant::now() < until {
             let one = tokio::time::timeout(PATIENCE, run(&target)).await;
-            attempts += one.unwrap_or_else(|_| panic!("{name} holds its own attacker for a minute"));
+            attempts += one.unwrap_or_else(|_| panic!("{name} blocked the attacker for a minute"));
             watch.alive(name);
         }
         let beside = honest.window();
@@ -149,7 +150,7 @@ async fn abuse_harms_nobody_and_costs_bounded_memory() {
         assert!(beside.worst < hansard_patience::within(WORST), "{name}: an honest message waited {:?}", beside.worst);
     }
     let sent = honest.stop().await;
-    println!("{sent} honest messages, each heard once and in order");
+    println!("{sent} honest messages, each received once and in order");
     for (process, grown) in watch.growth() {
         println!("{process} grew by {} KiB", grown >> 10);
         assert!(grown <= GROWTH, "{process} grew by {grown} bytes");
@@ -176,13 +177,13 @@ impl<'a> Target<'a> {
         }
     }
 
-    /// Waits until the honest have been served beside what is going on now.
+    /// Waits until the honest users have received [`MIN_ACKS`] more acks.
     async fn served(&self) {
         self.honest.served_again(SERVED).await;
     }
 }
 
-/// `host:port` of a URL, or of what is that already.
+/// Returns the `host:port` of a URL. A plain `host:port` is returned unchanged.
 fn host_of(url: &str) -> String {
     let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
     rest.split('/').next().unwrap_or(rest).to_owned()

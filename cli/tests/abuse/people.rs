@@ -1,4 +1,4 @@
-//! People with tokens that are none, and people with good tokens and bad intent.
+//! Attackers with forged tokens, and malicious users with valid tokens.
 
 use std::time::{Duration, Instant};
 
@@ -16,7 +16,7 @@ use crate::{
     http2, raw,
 };
 
-/// Tokens that look like good ones.
+/// Returns forged tokens derived from a valid token.
 fn forgeries(good: &str) -> Vec<String> {
     let parts: Vec<&str> = good.split('.').collect();
     let [head, body, signature] = parts[..] else { panic!("a token has three parts") };
@@ -29,7 +29,7 @@ fn forgeries(good: &str) -> Vec<String> {
         "x".to_owned(),
         good[..good.len() - 8].to_owned(),
         format!("{head}.{body}.{}", BASE64URL_NOPAD.encode(&flipped)),
-        // Another person under the same signature; no algorithm; a symmetric one.
+        // Another user with the same signature; no algorithm; a symmetric algorithm.
         format!("{head}.{}.{signature}", encode(&claims.replace("alice", "admin"))),
         format!("{}.{body}.", encode(r#"{"alg":"none","typ":"JWT"}"#)),
         format!("{}.{body}.{signature}", encode(r#"{"alg":"HS256","typ":"JWT"}"#)),
@@ -37,7 +37,7 @@ fn forgeries(good: &str) -> Vec<String> {
     ]
 }
 
-/// Nobody gets in with a forged token.
+/// Checks that no forged token opens a session.
 pub(crate) async fn forged_tokens(target: &Target<'_>) -> u64 {
     let router = &target.cluster.ready.routers[0];
     let forgeries = forgeries(&target.cluster.token("alice"));
@@ -50,11 +50,11 @@ pub(crate) async fn forged_tokens(target: &Target<'_>) -> u64 {
     2 * forgeries.len() as u64
 }
 
-/// A private room is unknown to whoever is not in it, whatever is tried.
+/// Checks that no request reveals a private room to a non-member.
 pub(crate) async fn stranger_in_a_room(target: &Target<'_>) -> u64 {
     let mut mallory = Person::connect(target.cluster, Over::Grpc, 0, "mallory").await;
     let (room, me) = (target.room.clone(), mallory.id.clone());
-    let sent = mallory.send_with(&request_id(), &room, "let me in").await.expect_err("a stranger does not speak");
+    let sent = mallory.send_with(&request_id(), &room, "let me in").await.expect_err("a non-member cannot send");
     let history = ListHistoryRequest { room: room.clone(), ..Default::default() };
     let read: Result<ListHistoryResponse, _> = mallory.call("MessageService/ListHistory", &history).await;
     let members = ListMembersRequest { room: room.clone(), ..Default::default() };
@@ -74,7 +74,7 @@ pub(crate) async fn stranger_in_a_room(target: &Target<'_>) -> u64 {
     refusals.len() as u64
 }
 
-/// Someone who follows rooms, asks for the whole history again and again, and reads nothing.
+/// A subscriber that repeatedly follows a room from its start, and reads nothing.
 pub(crate) async fn never_reading_subscriber(target: &Target<'_>) -> u64 {
     let reader = Person::connect(target.cluster, Over::WebSocketProto, 0, "bob").await;
     let follow = Follow { room: target.room.clone(), after_seq: 0, from_now: false };
@@ -89,11 +89,11 @@ pub(crate) async fn never_reading_subscriber(target: &Target<'_>) -> u64 {
     asked
 }
 
-/// As many unary calls as a router may have under way, of one person with a good token, whose bodies never end. Meanwhile others come in
-/// and make calls, without waiting until the bodies' time is over.
+/// One user with a valid token opens as many unary calls as a router allows, and never finishes their bodies. Other
+/// users must be able to connect and make calls without waiting for those bodies to time out.
 pub(crate) async fn bodies_without_end(target: &Target<'_>) -> u64 {
     const CONNECTIONS: usize = 16;
-    /// As many as a connection may have.
+    /// The maximum number of streams per connection.
     const STREAMS: u32 = 256;
     let token = target.cluster.token("mallory");
     let mut bytes = http2::opening();
@@ -104,7 +104,7 @@ pub(crate) async fn bodies_without_end(target: &Target<'_>) -> u64 {
     let mut attackers = tokio::task::JoinSet::new();
     for _ in 0..CONNECTIONS {
         let (address, bytes) = (target.grpc.clone(), bytes.clone());
-        // Reads until the router ends the connection, which it does not.
+        // Reads until the router closes the connection, which does not happen here.
         attackers.spawn(async move { raw::hold(&address, &bytes).await });
     }
     tokio::time::sleep(Duration::from_millis(500)).await;
@@ -112,19 +112,19 @@ pub(crate) async fn bodies_without_end(target: &Target<'_>) -> u64 {
         let start = Instant::now();
         let mut carol = Person::connect(target.cluster, Over::Grpc, 0, "carol").await;
         let list = ListRoomsRequest::default();
-        let _: ListRoomsResponse = carol.call("RoomService/ListRooms", &list).await.expect("calls of a session go on");
-        unary(target, "carol").await.expect("so do those over plain gRPC");
+        let _: ListRoomsResponse = carol.call("RoomService/ListRooms", &list).await.expect("calls in a session succeed");
+        unary(target, "carol").await.expect("unary calls succeed");
         assert!(start.elapsed() < within(crate::WORST), "a newcomer waited {:?}", start.elapsed());
     }
     CONNECTIONS as u64 * u64::from(STREAMS)
 }
 
-/// A call over plain gRPC.
+/// Makes a unary gRPC call, outside any session.
 async fn unary(target: &Target<'_>, subject: &str) -> Result<ListRoomsResponse, tonic::Status> {
     let channel = tonic::transport::Endpoint::from_shared(format!("http://{}", target.grpc)).unwrap().connect().await;
     let mut request = tonic::Request::new(ListRoomsRequest::default());
     let bearer = format!("Bearer {}", target.cluster.token(subject));
     request.metadata_mut().insert("authorization", bearer.parse().unwrap());
-    let answer = RoomServiceClient::new(channel.expect("it listens")).list_rooms(request).await;
+    let answer = RoomServiceClient::new(channel.expect("the router is listening")).list_rooms(request).await;
     answer.map(tonic::Response::into_inner)
 }

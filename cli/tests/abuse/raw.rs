@@ -1,4 +1,4 @@
-//! Bytes without a protocol, connections without a purpose, requests without haste.
+//! Abuse over raw TCP: garbage bytes, idle connections and slow requests.
 
 use std::{net::SocketAddr, time::Duration};
 
@@ -10,46 +10,45 @@ use tokio::{
 
 use crate::{Target, http2, keep::keep};
 
-/// How long an attacker waits for a refusal before it goes on.
+/// How long an attacker waits for a refusal before it continues.
 const WAIT: Duration = Duration::from_secs(2);
-/// Another address of this machine than the one that the honest come from, and any port.
+/// A loopback address other than the honest users' source address, with any port.
 const ELSEWHERE: ([u8; 4], u16) = ([127, 0, 0, 2], 0);
 
-/// Opens a connection.
 pub(crate) async fn dial(address: &str) -> TcpStream {
     timeout(crate::PATIENCE, TcpStream::connect(address))
         .await
         .expect("a connection within a minute")
-        .expect("it listens")
+        .expect("the server is listening")
 }
 
-/// Opens a connection from another address than that of the honest.
+/// Opens a connection from a source address other than the honest users'.
 pub(crate) async fn dial_from_elsewhere(address: &str) -> TcpStream {
     let socket = TcpSocket::new_v4().expect("a socket");
     socket.bind(SocketAddr::from(ELSEWHERE)).expect("all of 127.0.0.0/8 is this machine");
     timeout(crate::PATIENCE, socket.connect(address.parse().expect("an address")))
         .await
         .expect("a connection within a minute")
-        .expect("it listens")
+        .expect("the server is listening")
 }
 
-/// A connection that has said these bytes.
+/// Opens a connection and writes `bytes`.
 async fn opened(address: &str, bytes: &[u8]) -> TcpStream {
     let mut stream = dial(address).await;
     let _ = stream.write_all(bytes).await;
     stream
 }
 
-/// What became of a connection that was flooded.
+/// The result of flooding a connection.
 pub(crate) struct Flood {
-    /// How often the chunk was written.
+    /// How many times the chunk was written.
     pub(crate) written: u64,
-    /// The server ended the connection.
+    /// Whether the server closed the connection.
     pub(crate) ended: bool,
 }
 
-/// Writes an opening and then the same chunk again and again, until the server ends the connection or `chunks` were written.
-/// Answers are read if `read`; else they pile up at the server.
+/// Writes `opening`, and then repeats `chunk` until the server closes the connection or `chunks` chunks are written.
+/// Unless `read` is set, responses pile up at the server.
 pub(crate) async fn flood(address: &str, opening: &[u8], chunk: &[u8], chunks: u64, read: bool) -> Flood {
     let (mut from, mut to) = dial(address).await.into_split();
     let reader = tokio::spawn(async move {
@@ -63,7 +62,7 @@ pub(crate) async fn flood(address: &str, opening: &[u8], chunk: &[u8], chunks: u
         match timeout(WAIT, to.write_all(chunk)).await {
             Ok(Ok(())) => written += 1,
             Ok(Err(_)) => ended = true,
-            // The server takes no more, which is its right.
+            // The server has stopped reading, which is allowed.
             Err(_) => break,
         }
     }
@@ -71,7 +70,7 @@ pub(crate) async fn flood(address: &str, opening: &[u8], chunk: &[u8], chunks: u
     Flood { written, ended }
 }
 
-/// Writes bytes once and reads what comes, for as long as the server lets it.
+/// Writes `bytes` once, and reads until the server closes the connection.
 pub(crate) async fn hold(address: &str, bytes: &[u8]) {
     let (mut from, mut to) = dial(address).await.into_split();
     let writes = async {
@@ -84,7 +83,7 @@ pub(crate) async fn hold(address: &str, bytes: &[u8]) {
     tokio::join!(writes, reads);
 }
 
-/// Random-looking bytes to every port: none may answer as if it had understood, and none may hold the connection for ever.
+/// Sends pseudo-random bytes to every port. Each server must close the connection.
 pub(crate) async fn garbage(target: &Target<'_>) -> u64 {
     let bytes: Vec<u8> = (0..4_096u32).map(|n| (n.wrapping_mul(2_654_435_761) >> 13) as u8).collect();
     for address in [&target.grpc, &target.ws, &target.metrics, &target.node] {
@@ -94,12 +93,12 @@ pub(crate) async fn garbage(target: &Target<'_>) -> u64 {
     4
 }
 
-/// Connections that say nothing, and go again.
+/// Opens many connections that send nothing, and then closes them.
 pub(crate) async fn connection_storm(target: &Target<'_>) -> u64 {
     let mut held = Vec::new();
     for n in 0..600 {
         let address = if n % 2 == 0 { &target.grpc } else { &target.ws };
-        // Refused or reset connections are an answer too.
+        // The server may refuse or reset connections.
         held.extend(timeout(WAIT, TcpStream::connect(address)).await.ok().and_then(Result::ok));
     }
     held.len() as u64
@@ -111,7 +110,7 @@ pub(crate) async fn slow_heads(target: &Target<'_>) -> u64 {
     keep(100, || opened(&target.ws, HEAD), b"x", target.served()).await
 }
 
-/// Unary calls of one person whose bodies come byte by byte.
+/// Unary calls by one user whose bodies arrive byte by byte.
 pub(crate) async fn slow_bodies(target: &Target<'_>) -> u64 {
     let token = target.cluster.token("mallory");
     let opening = [

@@ -1,4 +1,4 @@
-//! TLS as no client should speak it; and the nodes' own port: mutual TLS, or nothing.
+//! TLS abuse helpers, and abuse of a node's RPC port, which accepts only mutual TLS.
 
 use std::{path::Path, sync::Arc, time::Instant};
 
@@ -15,23 +15,23 @@ use crate::{
     raw::{self, flood},
 };
 
-/// Handshakes that stop, more than a listener has under way at once.
+/// The number of stalled handshakes: more than a listener allows to be in progress at once.
 pub(crate) const STOPPED: usize = 300;
 
-/// A handshake that stops after the first bytes, from another address than that of the honest.
+/// Starts a handshake that stalls after the first bytes, from a source address other than the honest users'.
 pub(crate) async fn stopped(address: &str) -> TcpStream {
     let mut stream = raw::dial_from_elsewhere(address).await;
     let _ = stream.write_all(&[0x16, 0x03, 0x01, 0x02, 0x00, 0x01]).await;
     stream
 }
 
-/// Handshakes that stop after the first bytes, beside some that don't.
+/// Checks that stalled handshakes do not delay a normal handshake.
 pub(crate) async fn slow_handshakes(target: &Target<'_>) -> u64 {
     let beside = async {
         let start = Instant::now();
         let config = builder(&target.cluster.ready.ca, rustls::DEFAULT_VERSIONS).with_no_client_auth();
-        // The client's side is done before the node has missed the certificate.
-        shake(&target.node, Role::Node.dns_name(), config).await.expect("handshakes from elsewhere go on");
+        // The client finishes its handshake before the node notices that the client certificate is missing.
+        shake(&target.node, Role::Node.dns_name(), config).await.expect("handshakes from other addresses succeed");
         assert!(start.elapsed() < HANDSHAKE_TIMEOUT / 2, "a handshake waited {:?}", start.elapsed());
         target.served().await;
     };
@@ -41,11 +41,11 @@ pub(crate) async fn slow_handshakes(target: &Target<'_>) -> u64 {
 /// HTTP/2 without TLS.
 pub(crate) async fn plaintext(target: &Target<'_>) -> u64 {
     let flood = flood(&target.node, &http2::opening(), &http2::opening(), 16, true).await;
-    assert!(flood.ended, "a node speaks TLS alone");
+    assert!(flood.ended, "a node accepts only TLS");
     1
 }
 
-/// A certificate by an authority of one's own, with the right names in it; and none at all.
+/// Tries a self-signed certificate with the right name, and no certificate.
 pub(crate) async fn wrong_certificates(target: &Target<'_>) -> u64 {
     let own = rcgen::KeyPair::generate().unwrap();
     let names = [Role::Router.dns_name().to_owned()];
@@ -59,14 +59,14 @@ pub(crate) async fn wrong_certificates(target: &Target<'_>) -> u64 {
     2
 }
 
-/// TLS 1.2.
+/// Tries TLS 1.2.
 pub(crate) async fn downgrade(target: &Target<'_>) -> u64 {
     let config = builder(&target.cluster.ready.ca, &[&rustls::version::TLS12]).with_no_client_auth();
     assert!(!served(target, config).await, "TLS 1.2 is not served");
     1
 }
 
-/// A client that believes this authority.
+/// Starts the configuration of a client that trusts the authority `ca`.
 pub(crate) fn builder(
     ca: &Path,
     versions: &[&'static rustls::SupportedProtocolVersion],
@@ -80,7 +80,7 @@ pub(crate) fn builder(
         .with_root_certificates(roots)
 }
 
-/// The client's side of a handshake with a server that must have this name.
+/// Performs a client handshake with a server that must present a certificate for `name`.
 pub(crate) async fn shake(
     address: &str,
     name: &'static str,
@@ -91,17 +91,17 @@ pub(crate) async fn shake(
     tokio::time::timeout(PATIENCE, handshake).await.expect("an answer")
 }
 
-/// Whether anything is answered to these bytes.
+/// Returns whether the server responds to `bytes`.
 pub(crate) async fn answers(stream: &mut TlsStream<TcpStream>, bytes: &[u8]) -> bool {
     let asked = stream.write_all(bytes).await.is_ok();
     let mut answer = [0; 9];
     asked && tokio::time::timeout(PATIENCE, stream.read_exact(&mut answer)).await.expect("an answer").is_ok()
 }
 
-/// Whether the node answers HTTP/2 after this handshake.
+/// Returns whether the node serves HTTP/2 to a client with this configuration.
 async fn served(target: &Target<'_>, mut config: ClientConfig) -> bool {
     config.alpn_protocols = vec![b"h2".to_vec()];
-    // Under TLS 1.3 the client is done before the server has looked at its certificate.
+    // In TLS 1.3, the client finishes its handshake before the server has checked the client certificate.
     match shake(&target.node, Role::Node.dns_name(), config).await {
         Ok(mut stream) => answers(&mut stream, &http2::opening()).await,
         Err(_) => false,

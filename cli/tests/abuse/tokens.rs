@@ -1,4 +1,4 @@
-//! Tokens that were good once.
+//! Replays of tokens that are no longer valid.
 
 use data_encoding::BASE64URL_NOPAD;
 use hansard_proto::v1::{RevokeTokenRequest, RevokeTokenResponse, revoke_token_request::Target as Revoked};
@@ -8,15 +8,15 @@ use crate::{
     harness::{Conn, Over, Person, request_id},
 };
 
-/// How often each is presented over each protocol.
+/// How many times each token is presented over each protocol.
 const REPLAYS: u64 = 25;
 
-/// A token that was revoked and one that has expired, again and again.
+/// Repeatedly presents a revoked token and an expired token.
 pub(crate) async fn replayed(target: &Target<'_>) -> u64 {
     let revoked = target.cluster.issue(&["--subject", &format!("revoked-{}", request_id())]);
     let mut cut = session(target, Over::Grpc, &revoked).await.expect("not revoked yet");
     revoke(target, &revoked).await;
-    // On a busy machine one may expire before it is shown.
+    // On a busy machine, the token may expire before it is first used.
     let (expired, mut brief) = loop {
         let token = target.cluster.issue(&["--subject", "brief", "--ttl", "3s"]);
         match session(target, Over::Grpc, &token).await {
@@ -24,7 +24,7 @@ pub(crate) async fn replayed(target: &Target<'_>) -> u64 {
             Err(why) => assert!(why.contains("TOKEN_EXPIRED"), "{why}"),
         }
     };
-    // By then the router knows.
+    // Once these sessions have ended, the router knows that both tokens are invalid.
     cut.conn.ended().await;
     brief.conn.ended().await;
     for _ in 0..REPLAYS {
@@ -43,7 +43,7 @@ async fn session(target: &Target<'_>, over: Over, token: &str) -> Result<Person,
     Person::hello(conn, token.to_owned(), &[]).await
 }
 
-/// Revokes this token alone.
+/// Revokes only this token, by its id.
 async fn revoke(target: &Target<'_>, token: &str) {
     let claims = BASE64URL_NOPAD.decode(token.split('.').nth(1).expect("claims").as_bytes()).unwrap();
     let claims: serde_json::Value = serde_json::from_slice(&claims).unwrap();

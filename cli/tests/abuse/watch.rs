@@ -1,14 +1,13 @@
-//! The processes of the cluster: alive, and how large.
+//! Monitors the liveness and memory use of the cluster's processes.
 
 use crate::harness::{Cluster, TlsRouter};
 
-/// See the module.
 pub(crate) struct Watch(Vec<Process>);
 
 struct Process {
     name: String,
     pid: u32,
-    /// Resident bytes at the beginning.
+    /// The resident memory at the start, in bytes.
     before: u64,
 }
 
@@ -21,50 +20,50 @@ impl Watch {
         let all = nodes.chain(routers).chain(tls).map(|(name, pid)| Process {
             name,
             pid,
-            before: resident(pid).expect("it runs"),
+            before: resident(pid).expect("the process is running"),
         });
         Watch(all.collect())
     }
 
-    /// None of them may have ended.
+    /// Asserts that no process has exited.
     pub(crate) fn alive(&self, pattern: &str) {
         for Process { name, pid, .. } in &self.0 {
             assert!(resident(*pid).is_some(), "{pattern} brought down {name}");
         }
     }
 
-    /// From now on the peaks count that are still to come.
+    /// Resets the peak memory counter of each process.
     pub(crate) fn forget_peaks(&self) {
         for Process { pid, .. } in &self.0 {
-            // A kernel that cannot do this tells the peak of the whole run: a bound on it holds all the more.
+            // A kernel without this feature reports the peak of the whole run, which only makes the check stricter.
             let _ = std::fs::write(format!("/proc/{pid}/clear_refs"), "5");
         }
     }
 
-    /// Which had the highest peak, and how many bytes that was above its beginning.
+    /// Returns the process whose peak memory grew the most since the start, and that growth in bytes.
     pub(crate) fn highest_peak(&self) -> (&str, u64) {
         let peaks = self.0.iter().map(|process| {
-            let peak = status(process.pid, "VmHWM:").expect("it runs");
+            let peak = status(process.pid, "VmHWM:").expect("the process is running");
             (&process.name[..], peak.saturating_sub(process.before))
         });
         peaks.max_by_key(|(_, peak)| *peak).expect("some are watched")
     }
 
-    /// By how many bytes each has grown since the beginning.
+    /// Returns each process's memory growth since the start, in bytes.
     pub(crate) fn growth(&self) -> impl Iterator<Item = (&str, u64)> {
         self.0.iter().map(|process| {
-            let now = resident(process.pid).expect("it runs");
+            let now = resident(process.pid).expect("the process is running");
             (&process.name[..], now.saturating_sub(process.before))
         })
     }
 }
 
-/// Resident bytes; none if the process has ended.
+/// Returns the resident memory in bytes, or `None` if the process has exited.
 fn resident(pid: u32) -> Option<u64> {
     status(pid, "VmRSS:")
 }
 
-/// What the kernel says of a process's memory, in bytes; nothing if it has ended.
+/// Returns a memory field of `/proc/PID/status` in bytes, or `None` if the process has exited.
 fn status(pid: u32, field: &str) -> Option<u64> {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let line = status.lines().find(|line| line.starts_with(field))?;

@@ -1,4 +1,4 @@
-//! WebSockets that break the rules, or say nothing.
+//! WebSocket clients that violate the protocol or stay silent.
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -40,10 +40,10 @@ async fn upgraded(target: &Target<'_>) -> TcpStream {
     stream
 }
 
-/// Each breaks another rule; the router ends the connection.
+/// Sends frames that each violate a different rule. The router must close the connection.
 pub(crate) async fn broken_frames(target: &Target<'_>) -> u64 {
     let broken: [Vec<u8>; 5] = [
-        // Not masked; an opcode that is none; a continuation of nothing; a PING that is too long; a reserved bit.
+        // Unmasked; an unknown opcode; a continuation without a start; an oversized PING; a reserved bit.
         vec![0x81, 0x02, b'{', b'}'],
         frame(0x83, b"x"),
         frame(0x80, b"x"),
@@ -57,20 +57,20 @@ pub(crate) async fn broken_frames(target: &Target<'_>) -> u64 {
     broken.len() as u64
 }
 
-/// Fragments, and never the last one.
+/// Sends a fragmented message that never has a final fragment.
 pub(crate) async fn message_without_end(target: &Target<'_>) -> u64 {
     let opening = [UPGRADE, &frame(0x01, b"{")].concat();
     let flood = flood(&target.ws, &opening, &frame(0x00, &[b' '; 32 << 10]), 256, true).await;
-    assert!(flood.ended, "a message without end is not kept for ever");
+    assert!(flood.ended, "an endless message closes the connection");
     flood.written
 }
 
-/// Sessions that are open, and say no hello.
+/// Opens sessions that never send a hello.
 pub(crate) async fn silent_sessions(target: &Target<'_>) -> u64 {
     keep(100, || upgraded(target), &[], target.served()).await
 }
 
-/// Pings whose answers nobody reads.
+/// Sends a flood of pings whose responses are never read.
 pub(crate) async fn ping_flood(target: &Target<'_>) -> u64 {
     100 * flood(&target.ws, UPGRADE, &frame(0x89, &[7; 100]).repeat(100), 300, false).await.written
 }

@@ -1,4 +1,7 @@
-"""Makes a domain of Active Directory in a folder: domain.py FOLDER, with Samba's modules. `samba -s FOLDER/etc/smb.conf` then is its controller."""
+"""Provisions an Active Directory domain in a folder, using Samba's modules. Usage: domain.py FOLDER.
+
+Afterwards, `samba -s FOLDER/etc/smb.conf` runs the domain controller.
+"""
 
 import logging
 import sys
@@ -12,7 +15,7 @@ from samba.provision import provision  # type: ignore[import-not-found]
 BASE = "DC=example,DC=com"
 PLACE = f"OU=People,{BASE}"
 PEOPLE = [f"p{number}" for number in range(1, 41)]
-# Of userAccountControl: an ordinary account, for which a password is no must.
+# userAccountControl flags: a normal account that does not require a password.
 CONTROL = 0x200 | 0x20
 
 
@@ -62,7 +65,7 @@ made = provision(
 sam = made.samdb
 sam.add_ldif(f"dn: {PLACE}\nobjectClass: organizationalUnit\n\n")
 sam.add_ldif("".join(person(name, f"userPrincipalName: {name}@example.com") for name in PEOPLE))
-# Accounts need not have the longer name.
+# These accounts have no userPrincipalName, which is optional.
 sam.add_ldif(person("bob") + person("reader") + person("gone"))
 sam.add_ldif(
     group("Boston", "CN=p1,OU=People", "CN=p2,OU=People") + group("Sales", "CN=p5,OU=People", "CN=p6,OU=People")
@@ -70,7 +73,7 @@ sam.add_ldif(
 sam.add_ldif(group("Staff", "CN=Domain Users,CN=Users") + group("Operators", "CN=Boston,OU=People"))
 number = sam.search(f"CN=Sales,{PLACE}", attrs=["primaryGroupToken"])[0]["primaryGroupToken"][0].decode()
 sam.modify_ldif(f"dn: CN=p5,{PLACE}\nchangetype: modify\nreplace: primaryGroupID\nprimaryGroupID: {number}\n")
-# As the CIS benchmarks for Windows have it, and less.
+# A lockout threshold in the range that the CIS benchmarks for Windows recommend.
 sam.modify_ldif(f"dn: {BASE}\nchangetype: modify\nreplace: lockoutThreshold\nlockoutThreshold: 7\n")
 for name in ["p1", "p2", "p3", "p5", "p6", "bob", "reader", "gone"]:
     must_change = name == "p3"

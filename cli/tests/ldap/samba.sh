@@ -1,9 +1,10 @@
 #!/bin/sh
-# Runs a program of Samba's domain controller: samba.sh PLACE PROGRAM ARGUMENT…, PLACE being what `scripts/tools.sh samba` says. It is unpacked, not installed,
-# so it gets a /usr of its own; and a network, in which everybody may serve LDAP's port, and nobody else hears it. What others reach is a socket in its folder.
+# Runs a Samba domain controller program. Usage: samba.sh FOLDER PROGRAM ARGUMENT…, where FOLDER is the output of
+# `scripts/tools.sh samba`. Samba is unpacked rather than installed, so it gets an overlay on /usr. It also gets a
+# private network, where it can bind the LDAP port without privileges. Clients connect through a socket in its folder.
 set -eu
 
-# An ordinary user of Debian does not have the server's folder in the path.
+# On Debian, an ordinary user's PATH does not include the server's folder.
 PATH=$PATH:/usr/sbin
 apart='--mount --net'
 [ "$(id -u)" = 0 ] || apart="--user --map-root-user $apart"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Where slapd and its tools are: prints the folder that they are unpacked in; empty if the machine has them.
+# Prints the folder in which slapd and its tools are unpacked, or nothing if they are installed on the machine.
 set -eu
 
 if [ -x /usr/sbin/slapd ] && command -v ldapmodify >/dev/null; then

@@ -1,5 +1,6 @@
-// An identity provider for tests: oidc-provider with its defaults, so that ID tokens have no profile, which is at UserInfo (OpenID Connect Core, 5.4).
-// It lets in, without asking, whoever was named last by GET /person?sub=…, and signs logout tokens: GET /logout-token?sub=…&aud=…&more=…
+// An identity provider for tests: oidc-provider with its defaults, so the profile is at UserInfo and not in the ID
+// token (OpenID Connect Core, 5.4). Without a prompt, it signs in the user most recently set by GET /person?sub=…. GET
+// /logout-token?sub=…&aud=…&more=… returns a signed logout token.
 import { createServer } from 'node:http';
 import { generateKeyPairSync, randomUUID, sign } from 'node:crypto';
 import { once } from 'node:events';
@@ -24,7 +25,7 @@ const provider = new Provider(issuer, {
       redirect_uris: ['http://localhost/v1/sign-in/oidc/callback'],
       response_types: ['code'],
       grant_types: ['authorization_code'],
-      // It names its sessions in its tokens; tests tell themselves that one has ended.
+      // These settings put session ids into tokens. The tests deliver logout tokens to the router themselves.
       backchannel_logout_uri: 'https://localhost/v1/sign-in/oidc/logout',
       backchannel_logout_session_required: true,
     },
@@ -46,11 +47,13 @@ const provider = new Provider(issuer, {
 });
 let session;
 provider.on('authorization.success', ctx => (session = ctx.oidc.session.sidFor('hansard')));
-// Routers of tests have ports of their own.
+// Each test router has a different port.
 provider.Client.prototype.redirectUriAllowed = uri => uri.endsWith('/v1/sign-in/oidc/callback');
 
-/** A token by which a provider says that somebody has signed out there: of the newest session, with `sub` and `sid` as `backchannelLogout` in
- * oidc-provider's models/client.js has them, and Keycloak's `DefaultTokenManager.initLogoutToken`. `more` says it otherwise. */
+/**
+ * Returns a back-channel logout token for the newest session. It has `sub` and `sid`, as in `backchannelLogout` in
+ * oidc-provider's models/client.js and in Keycloak's `DefaultTokenManager.initLogoutToken`. `more` overrides claims.
+ */
 function logoutToken(sub, aud, more) {
   const now = Math.floor(Date.now() / 1000);
   const events = { 'http://schemas.openid.net/event/backchannel-logout': {} };
@@ -61,18 +64,18 @@ function logoutToken(sub, aud, more) {
 }
 
 const serve = provider.callback();
-server.on('request', async (request, answer) => {
+server.on('request', async (request, response) => {
   const url = new URL(request.url, issuer);
   if (url.pathname === '/person') {
     person = url.searchParams.get('sub');
-    answer.end();
+    response.end();
   } else if (url.pathname === '/logout-token') {
     const more = JSON.parse(url.searchParams.get('more') ?? '{}');
-    answer.end(logoutToken(url.searchParams.get('sub'), url.searchParams.get('aud'), more));
+    response.end(logoutToken(url.searchParams.get('sub'), url.searchParams.get('aud'), more));
   } else if (url.pathname.startsWith('/consent/')) {
-    await provider.interactionFinished(request, answer, { login: { accountId: person } });
+    await provider.interactionFinished(request, response, { login: { accountId: person } });
   } else {
-    serve(request, answer);
+    serve(request, response);
   }
 });
 console.log(issuer);

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs an identity provider for tests, on a port of its own; its first line says where. Ends with its standard input.
+# Runs a test identity provider on a free port, and prints its URL as the first line. Exits when stdin closes.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)

@@ -1,4 +1,4 @@
-//! Who learns what by which call: a private room, asked about by all methods that there are, by people of whom each may know another part of it.
+//! The access matrix: every API method is called about one private room, by users with different rights to that room.
 
 use std::fmt::Write;
 
@@ -11,7 +11,7 @@ use crate::{
     policy::{WALL, put_up, staff},
 };
 
-/// What each method is asked. Words in capitals stand for the room, a message in it, somebody who is there, and the like.
+/// The request for each method. Words in capitals are placeholders for the room, a message in it, a member, and so on.
 const CALLS: &[(&str, &str)] = &[
     ("AccountService/GetAccount", r#"{}"#),
     ("AccountService/SetSettings", r#"{"settings":"{}"}"#),
@@ -188,7 +188,8 @@ const CALLS: &[(&str, &str)] = &[
     ("SearchService/SearchMessages", r#"{"text":"bird"}"#),
 ];
 
-/// What can be learned, and the word by which it is recognised. What is `later` came after some people had gone.
+/// Each secret's label, and the marker word that reveals it in a response. The `later` secrets were added after some
+/// users had left.
 const SECRETS: [(&str, &str); 10] = [
     ("name", "heron"),
     ("text", "falcon"),
@@ -202,8 +203,9 @@ const SECRETS: [(&str, &str); 10] = [
     ("scheduled", "avocet"),
 ];
 
-/// Who learns what by which method. Whoever is not named learns nothing by any: a stranger, somebody behind a wall, a
-/// guest, a member's bot, a member who is locked out. `id`: the answer names the room, though the request did not.
+/// The secrets that each kind of user learns from each method. Users who are not listed learn nothing: a stranger, a
+/// user behind an information barrier, a guest, a member's bot and a deactivated member. `id` means that the response
+/// names the room although the request did not.
 const MATRIX: &str = "\
 member, ListNotifications: id later-text
 member, ListHistory: text reply later-text later-reply later-edit later-reaction later-topic later-name
@@ -220,9 +222,9 @@ member, ListFollowedThreads: id text later-reply
 member, GetRoom: later-topic later-name
 member, ListRooms: id later-topic later-name
 member, SearchMessages: id text reply later-text later-reply later-edit
-leaver's bot, SyncRooms: id later-name
-leaver's bot, GetRoom: later-name
-leaver's bot, ListRooms: id later-name
+ex-employee's bot, SyncRooms: id later-name
+ex-employee's bot, GetRoom: later-name
+ex-employee's bot, ListRooms: id later-name
 operator, ListDeeds: id
 operator, ListRetention: id
 removed, ListHistory: text reply
@@ -235,7 +237,7 @@ left, ListThread: text reply
 left, ReadAsOf: text reply
 ";
 
-/// What the words in capitals stand for.
+/// The values of the placeholders in [`CALLS`].
 struct About {
     room: String,
     seq: String,
@@ -243,7 +245,7 @@ struct About {
     ann: String,
 }
 
-/// What somebody is answered: all of it, as text.
+/// Calls a method, and returns the status and the whole response as text.
 fn ask(who: &Caller, (method, request): (&str, &str), about: &About) -> String {
     let mut request = request.to_owned();
     for (word, value) in [
@@ -265,7 +267,7 @@ fn ask(who: &Caller, (method, request): (&str, &str), about: &About) -> String {
     format!("{status} {answer}")
 }
 
-/// Whether a method changes nothing.
+/// Returns whether a method is read-only.
 fn only_looks(method: &str) -> bool {
     let name = method.split('/').nth(1).unwrap();
     ["Get", "List", "Find", "Search", "Check", "Explain", "Measure", "Read", "Sync"]
@@ -273,22 +275,22 @@ fn only_looks(method: &str) -> bool {
         .any(|verb| name.starts_with(verb))
 }
 
-/// How somebody stands to the room.
+/// A user's relationship to the room.
 #[derive(Clone, Copy, PartialEq)]
 enum Standing {
-    /// They could change it, so they only look.
+    /// The user could change the room, so the test calls only read-only methods.
     Inside,
-    /// They know that it is there.
+    /// The user is a former member, and knows that the room exists.
     Gone,
-    /// To them it must be as one that is not there.
+    /// The user must not be able to distinguish the room from a nonexistent one.
     Outside,
 }
 
-// Promise members-only: What each kind of person learns is stated for each method, so that none is forgotten.
+// Promise members-only: The matrix states what each kind of user learns from every method, so that no method is missed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_method_says_who_learns_what() {
+async fn every_method_reveals_only_what_the_access_matrix_allows() {
     let new: Vec<&String> = METHODS.keys().filter(|method| CALLS.iter().all(|(known, _)| known != method)).collect();
-    assert!(new.is_empty() && CALLS.len() == METHODS.len(), "say in CALLS how {new:?} are asked about a room");
+    assert!(new.is_empty() && CALLS.len() == METHODS.len(), "add a request for each of {new:?} to CALLS");
 
     let calls = "call_url = 'https://meet.example/{meeting}'";
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2", "--router-setting", calls]);
@@ -329,7 +331,7 @@ async fn every_method_says_who_learns_what() {
     ann.ok("RoomService/RenameRoom", json!({"room": room, "name": "egret"}));
     reply("bird curlew");
     ann.ok("MessageService/SendMessage", json!({"room": room, "text": "bird kestrel", "mentionAll": true}));
-    eventually("all of it is found", || {
+    eventually("the last message is indexed", || {
         bob.ask("SearchService/SearchMessages", json!({"text": "bird"})).1.to_string().contains("kestrel")
     })
     .await;
@@ -339,13 +341,13 @@ async fn every_method_says_who_learns_what() {
     let mut matrix = String::new();
     for (name, who, standing) in [
         ("member", &bob, Standing::Inside),
-        ("leaver's bot", &leas_bot, Standing::Inside),
+        ("ex-employee's bot", &leas_bot, Standing::Inside),
         ("operator", &alice, Standing::Inside),
         ("removed", &carl, Standing::Gone),
         ("left", &dora, Standing::Gone),
         ("locked out", &sue, Standing::Gone),
         ("stranger", &eli, Standing::Outside),
-        ("behind a wall", &sam, Standing::Outside),
+        ("user behind a barrier", &sam, Standing::Outside),
         ("guest", &gil, Standing::Outside),
         ("member's bot", &bobs_bot, Standing::Outside),
     ] {
@@ -363,5 +365,5 @@ async fn every_method_says_who_learns_what() {
             }
         }
     }
-    assert!(matrix == MATRIX, "people learn other things than they may:\n{matrix}");
+    assert!(matrix == MATRIX, "the access matrix differs:\n{matrix}");
 }

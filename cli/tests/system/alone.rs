@@ -1,4 +1,4 @@
-//! What one operator alone can't do, by their own token or by that of a directory.
+//! The two-person rule: changes that a single operator cannot make, with their own token or with a SCIM token.
 
 use serde_json::{Value, json};
 
@@ -13,19 +13,19 @@ fn cluster() -> Cluster {
     Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"])
 }
 
-/// The number of the one act that waits, which must be of this kind.
+/// Returns the id of the only open approval request, which must be of the given kind.
 #[track_caller]
 fn waiting(who: &Caller, deed: &str) -> Value {
     let open = who.ok("AccountService/ListActs", json!({"onlyOpen": true}));
-    let [act] = &open["acts"].as_array().expect("an act waits")[..] else { panic!("one act waits: {open}") };
+    let [act] = &open["acts"].as_array().expect("an approval request is open")[..] else { panic!("expected one open approval request: {open}") };
     assert!(act["what"][deed].is_string(), "{act}");
     json!({"id": act["id"]})
 }
 
-// Promise two-person-rule: A directory's token lets nobody in as somebody else, and locks no operator out, without a
-// second person.
+// Promise two-person-rule: Without a second operator's approval, a SCIM token can neither let one user sign in as
+// another nor lock out an operator.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_directorys_token_lets_nobody_in_as_somebody_else_and_locks_no_operator_out() {
+async fn scim_needs_approval_to_change_sign_ins_or_lock_out_operators() {
     let cluster = cluster();
     staff(&cluster, &[("Staff", &["ann", "ben", "otto"])]);
     let [alice, ann, ben] = ["alice", "ann", "ben"].map(|name| Caller::new(&cluster, name));
@@ -36,7 +36,7 @@ async fn a_directorys_token_lets_nobody_in_as_somebody_else_and_locks_no_operato
         http(&cluster, "PATCH", &format!("/scim/v2/Users/{}", who.id), &directory, &operations)
     };
 
-    // Who is switched off is out at once, and gets no other name on the way.
+    // A deactivation takes effect at once, and the new external id in the same request is ignored.
     let (status, off) = patch(&ben, json!({"externalId": "spare", "active": false}));
     assert_eq!((status, &off["active"], &off["externalId"]), (200, &json!(false), &json!("ben")), "{off}");
     assert_eq!(patch(&ben, json!({"active": true})).0, 200);
@@ -57,7 +57,7 @@ async fn a_directorys_token_lets_nobody_in_as_somebody_else_and_locks_no_operato
     assert_eq!(patch(&otto, json!({"active": false})).0, 503);
     assert_eq!(http(&cluster, "DELETE", &format!("/scim/v2/Users/{}", otto.id), &directory, &Value::Null).0, 503);
     let account = |who: &Caller| who.refusal("AccountService/GetAccount", json!({}));
-    eventually("he is signed out", || account(&otto) == "TOKEN_REVOKED").await;
+    eventually("Otto is signed out", || account(&otto) == "TOKEN_REVOKED").await;
     let is_locked = || alice.ok("PersonService/GetPeople", json!({"ids": [otto.id]}))["people"][0]["inactive"] == true;
     assert!(!is_locked());
     olga.ok("AccountService/ConfirmAct", waiting(&alice, "lockOut"));
@@ -65,10 +65,10 @@ async fn a_directorys_token_lets_nobody_in_as_somebody_else_and_locks_no_operato
     assert_eq!(patch(&otto, json!({"active": false})).0, 200);
 }
 
-// Promise two-person-rule: One operator alone sees only a day of where somebody has sent something, and whoever agrees
-// to their own role is told that it is done.
+// Promise two-person-rule: A single operator sees only the last day of a user's sending activity. A user who approves a
+// change to their own role receives the confirmation.
 #[test]
-fn no_operator_looks_far_back_or_decides_about_themselves() {
+fn operator_cannot_read_old_activity_or_decide_own_case() {
     let cluster = cluster();
     let [alice, ann, dana] = ["alice", "ann", "dana"].map(|name| Caller::new(&cluster, name));
     let [olga, otto] = ["olga", "otto"].map(|name| Caller::operator(&cluster, name));
@@ -88,7 +88,7 @@ fn no_operator_looks_far_back_or_decides_about_themselves() {
     assert_ne!(alice.refusal("PolicyService/AllowContact", contact.clone()), "");
     olga.ok("PolicyService/AllowContact", contact);
     let outside = json!({"person": olga.id, "zone": "ZONE_OUTSIDE"});
-    assert_eq!(alice.refusal("AccountService/SetPersonZone", outside), "IS_OPERATOR", "no router inside lets her in");
+    assert_eq!(alice.refusal("AccountService/SetPersonZone", outside), "IS_OPERATOR", "an external operator could not sign in at any internal router");
 
     alice.ok("PolicyService/ListContacts", json!({"all": true}));
     alice.ok("OperatorService/ListStopped", json!({}));
@@ -98,7 +98,7 @@ fn no_operator_looks_far_back_or_decides_about_themselves() {
         assert!(deeds.contains(look), "{look}: {deeds}");
     }
 
-    // His yes ends his own sessions, and he is told all the same that it is done.
+    // The approval ends Otto's own sessions, but he still receives the response.
     let asked =
         alice.ok("AccountService/AskAct", json!({"what": {"setOperator": {"person": otto.id, "operator": true}}}));
     let done = otto.ok("AccountService/ConfirmAct", json!({"id": asked["act"]["id"]}));
