@@ -52,18 +52,18 @@ pub(crate) struct DecideArgs {
 
 /// Fetches up to `limit` pending reviews, or completed reviews if `decided` is set.
 pub(super) async fn all(client: &Client, look: &LookArgs, decided: bool, limit: usize) -> Result<Vec<ReviewItem>> {
-    let (mut all, mut page_token) = (Vec::new(), String::new());
-    while all.len() < limit {
-        let page_size = i32::try_from((limit - all.len()).min(PAGE))?;
+    let (mut items, mut page_token) = (Vec::new(), String::new());
+    while items.len() < limit {
+        let page_size = i32::try_from((limit - items.len()).min(PAGE))?;
         let request = ListReviewsRequest { look: look.look(), decided, page_size, page_token };
         let page = client.reviews(&request).await?;
-        all.extend(page.items);
+        items.extend(page.items);
         page_token = page.next_page_token;
         if page_token.is_empty() {
             break;
         }
     }
-    Ok(all)
+    Ok(items)
 }
 
 /// Returns the label for the reason why a message is in the review queue.
@@ -81,10 +81,10 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: Queue) 
     let (args, decision) = match command {
         Queue::Report(args) => return report::run(client, options, args).await,
         Queue::List { look, decided, limit } => {
-            let all = all(client, &look, decided, limit as usize).await?;
+            let items = all(client, &look, decided, limit as usize).await?;
             let headers = ["id", "why", "rules", "writer", "written", "kind", "text", "decided", "to"];
             let people = |item: &ReviewItem| vec![item.writer.clone(), item.decided_by.clone(), item.peer.clone()];
-            return show.list(all, &headers, people, row).await;
+            return show.list(items, &headers, people, row).await;
         }
         Queue::Release(args) => (args, ReviewDecision::Released),
         Queue::Reject(args) => (args, ReviewDecision::Rejected),

@@ -81,8 +81,8 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs
             line["waited"] = waited_s(item, now_s).into();
             line
         });
-        let summary = counted.iter().map(|(why, of)| {
-            json!({ "why": why, "all": of.all, "reviewed": of.reviewed, "late": within_s.map(|_| of.late), "longest": of.longest_s })
+        let summary = counted.iter().map(|(label, of)| {
+            json!({ "why": label, "all": of.all, "reviewed": of.reviewed, "late": within_s.map(|_| of.late), "longest": of.longest_s })
         });
         let report = json!({ "summary": summary.collect::<Vec<_>>(), "items": items.collect::<Vec<_>>() });
         return print::line(&report.to_string());
@@ -97,10 +97,10 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs
     render::table(&COLUMNS, shown)?;
     print::line("")?;
     let late = |of: &Counted| within_s.map_or_else(String::new, |_| of.late.to_string());
-    let summary = counted.iter().map(|(why, of)| {
+    let summary = counted.iter().map(|(label, of)| {
         let waits = of.all - of.reviewed;
         vec![
-            (*why).to_owned(),
+            (*label).to_owned(),
             of.all.to_string(),
             of.reviewed.to_string(),
             waits.to_string(),

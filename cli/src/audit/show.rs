@@ -15,10 +15,10 @@ use crate::exit::Exit;
 use crate::lookup::people::{NameCache, is_id};
 use crate::output::{Output, print, render};
 
-/// Within what time a look at all shards is noted by them, seconds.
+/// Identical audit events within this many seconds count as one audited access, which each shard recorded separately.
 const TOGETHER_S: u64 = 10;
 
-/// Prints for people, or as JSON.
+/// Prints results as human-readable text or as JSON.
 pub(super) struct Show<'a> {
     client: &'a Client,
     json: bool,
@@ -36,7 +36,7 @@ fn span(keep: Option<&Duration>) -> String {
     }
 }
 
-/// A rule that waits, in words.
+/// Describes an approval request to shorten a retention period.
 pub(crate) fn keep_less(less: &KeepLess) -> String {
     let of = match (less.of.as_str(), less.group) {
         ("", _) => "everything".to_owned(),
@@ -49,7 +49,7 @@ pub(crate) fn keep_less(less: &KeepLess) -> String {
     )
 }
 
-/// A least time that waits, in words.
+/// Describes an approval request to change a minimum retention period.
 pub(crate) fn at_least(least: &KeepAtLeast) -> String {
     let of = if least.group { "group" } else { "room" };
     let strict = if least.strict { ", strict (irreversible)" } else { "" };
@@ -80,18 +80,19 @@ fn entry_line(event: &Event, state: ContentState, sender: &str, person: &str) ->
     format!("{} (deleted)", line(&Event { changed_by_seq: 0, ..event.clone() }))
 }
 
-/// The author of an entry's text. A name or topic that the cluster repeated has no sender.
+/// Returns the author of an entry's text. A room name or topic that the cluster repeated has no sender, so its author
+/// is in `person`.
 fn author(event: &Event) -> &str {
     if event.sender.is_empty() && matches!(&*event.kind, "renamed" | "topic") { &event.person } else { &event.sender }
 }
 
-/// All that a user wrote in an entry.
+/// Joins all user-written text in an entry.
 fn written(event: &Event) -> String {
     let texts = [&event.text, &event.name, &event.topic, &event.reason, &event.reaction];
     texts.into_iter().map(String::as_str).filter(|text| !text.is_empty()).collect::<Vec<_>>().join(" · ")
 }
 
-/// Puts the entry's kind before a text that is not a message.
+/// Prefixes the text with the entry's kind, unless the entry is a message.
 fn labelled(event: &Event, text: String) -> String {
     if event.text.is_empty() { format!("[{}] {text}", event.kind) } else { text }
 }
@@ -101,7 +102,8 @@ impl<'a> Show<'a> {
         Self { client, json: options.output == Output::Json }
     }
 
-    /// Prints messages as JSON, or rows of cells that may be ids of people.
+    /// Prints the items as JSON or as a table. `people` returns the user ids in an item, whose names are fetched for
+    /// `row`.
     pub(super) async fn list<T: Message + Name>(
         &self,
         items: Vec<T>,
@@ -118,7 +120,7 @@ impl<'a> Show<'a> {
         render::table(headers, items.iter().map(|item| row(item, &names)))
     }
 
-    /// An act that waits for a second person, if one does.
+    /// Prints the state of an approval request, or `done` if the change needed no approval.
     pub(super) fn act(&self, act: Option<Act>) -> Result<()> {
         match act {
             Some(act) if self.json => render::message(&act),
@@ -286,13 +288,14 @@ impl<'a> Show<'a> {
 
     pub(super) async fn deeds(&self, mut deeds: Vec<RecordDeed>) -> Result<()> {
         if !self.json {
-            // A look at all rooms is an entry for each shard.
+            // An audited access to all rooms is recorded once per shard. Show it only once.
             deeds.dedup_by(|one, newer| is_one_look(one, newer));
         }
         let row = |deed: &RecordDeed, names: &NameCache| {
             let what = [in_words(&deed.what, names), deed.room.clone()].join(" ").trim().to_owned();
             let (at, who) = (time(deed.time.as_ref()), names.show(&deed.person).to_owned());
-            // What holds keep stays: only the room's own entries say what is gone.
+            // Show `erasure` rather than `erased`, because legal holds may have protected some messages. Only the
+            // room's own entries show which messages were erased.
             let kind = match deed.kind.as_str() {
                 "erased" => "erasure",
                 "auditor_read" if deed.what.ends_with(" of the review queue") => "reviewed",
@@ -384,7 +387,7 @@ impl<'a> Show<'a> {
     }
 }
 
-/// Whether two deeds are one look, of which each shard has an entry.
+/// Returns whether two audit events record the same audited access, on different shards.
 fn is_one_look(one: &RecordDeed, other: &RecordDeed) -> bool {
     let at = |deed: &RecordDeed| deed.time.as_ref().map_or(0, |at| at.seconds);
     let said = |deed: &RecordDeed| {
@@ -394,10 +397,10 @@ fn is_one_look(one: &RecordDeed, other: &RecordDeed) -> bool {
     one.kind == "auditor_read" && at(one).abs_diff(at(other)) <= TOGETHER_S && said(one) == said(other)
 }
 
-/// What was done, with people's names, and long times in days.
+/// Formats the details of an audit event, replacing user ids with names and seconds with whole days.
 fn in_words(what: &str, names: &NameCache) -> String {
-    let words = what.split(' ').map(|word| names.get(word).unwrap_or(word));
-    let said = words.collect::<Vec<_>>().join(" ");
+    let parts = what.split(' ').map(|word| names.get(word).unwrap_or(word));
+    let said = parts.collect::<Vec<_>>().join(" ");
     let seconds = |said: &str| said.strip_suffix(" s")?.rsplit(' ').next()?.parse::<i64>().ok();
     match seconds(&said).filter(|seconds| *seconds > 0 && seconds % 86_400 == 0) {
         Some(seconds) => said.replace(&format!("{seconds} s"), &format!("{} days", seconds / 86_400)),
@@ -405,7 +408,7 @@ fn in_words(what: &str, names: &NameCache) -> String {
     }
 }
 
-/// An extent in a cell.
+/// Formats an extent for a table cell.
 fn words(extent: &Extent, names: &NameCache) -> String {
     let mut parts = Vec::new();
     let mut say = |what: &str, of: Vec<String>| {
@@ -422,7 +425,7 @@ fn words(extent: &Extent, names: &NameCache) -> String {
     parts.join("; ")
 }
 
-/// The notice; `accepted`: whether the person has accepted it, if that was asked.
+/// Prints the recording notice. `accepted` is whether the user has accepted it, or `None` to omit that.
 pub(super) fn notice(options: &ConnectArgs, notice: Option<Notice>, accepted: Option<bool>) -> Result<()> {
     let json = options.output == Output::Json;
     let Some(notice) = notice else {

@@ -1,4 +1,4 @@
-//! `hansard operator cut` and its relatives: what operators do about stolen or abusive accounts.
+//! `hansard operator cut` and related commands, with which operators handle stolen or abusive accounts.
 
 use std::time::{Duration, SystemTime};
 
@@ -13,10 +13,10 @@ use crate::lookup::people::{NameCache, person_id_to_restrict};
 use crate::output::{Output, print, render};
 use crate::parse::duration;
 
-/// The default span. A stolen account is mostly noticed within a day.
+/// The default for `--since`. A stolen account is usually noticed within a day.
 const SINCE: &str = "1d";
 
-/// What to do with an account that does harm.
+/// The `hansard operator` subcommands for stolen or abusive accounts.
 #[derive(Debug, Subcommand)]
 pub(crate) enum AbuseCommand {
     /// Suspend a user or bot, and list their recent messages.
@@ -82,7 +82,7 @@ pub(crate) enum AbuseCommand {
     },
 }
 
-/// Whose account it is.
+/// The account that a command applies to, and the connection options.
 #[derive(Debug, Args)]
 pub(crate) struct WhoArgs {
     #[command(flatten)]
@@ -93,7 +93,7 @@ pub(crate) struct WhoArgs {
     person: String,
 }
 
-/// From when on.
+/// How far back to include messages.
 #[derive(Debug, Args)]
 pub(crate) struct SinceArgs {
     /// Include messages from this far back, such as 90m or 2d.
@@ -115,7 +115,6 @@ impl WhoArgs {
     }
 }
 
-/// Runs such a command.
 pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
     match command {
         AbuseCommand::Cut { who, reason, since, redact } => {
@@ -126,7 +125,8 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
             warn_of_bots(&client, &person).await?;
             let action = if redact { SentAction::Redact(&reason) } else { SentAction::List(&reason) };
             match show(&client, &who.options, &person, since.time(), action).await {
-                // The cut holds; the look at what was sent needs an entry of the cluster's own record.
+                // The suspension has taken effect. Listing the messages failed only because that access must be
+                // recorded in the audit log of `meta`, which is unreachable.
                 Err(error) if !redact && is_office_alone(&error) => {
                     eprintln!(
                         "This office is isolated. The suspension applies here now, and in other offices when the WAN \
@@ -176,7 +176,8 @@ fn is_office_alone(error: &anyhow::Error) -> bool {
     error.downcast_ref().and_then(hansard_client::ClientError::reason) == Some(hansard_proto::reason::OFFICE_ALONE)
 }
 
-/// Bots go on without their owner, and whoever had the account could make tokens for them.
+/// Warns about the user's active bots. Bots keep working when their owner is suspended, and an attacker who controlled
+/// the account could have created tokens for them.
 async fn warn_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
     let mut token = String::new();
     loop {
@@ -196,14 +197,14 @@ async fn warn_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
     }
 }
 
-/// Whether a person's sent messages are listed or redacted, with the reason for the record.
+/// Whether to list or delete a user's sent messages, with the reason for the audit log.
 #[derive(Clone, Copy)]
 enum SentAction<'a> {
     List(&'a str),
     Redact(&'a str),
 }
 
-/// Lists what somebody has sent since a time, or redacts it.
+/// Lists or deletes the messages that a user has sent since the given time.
 async fn show(
     client: &Client,
     options: &ConnectArgs,
@@ -248,7 +249,7 @@ async fn show(
     print::line(&format!("{messages} messages {what} in {} rooms, visible to at most {people} users.", all.len()))
 }
 
-/// Numbers as people write them, such as 3, 7-12.
+/// Formats sequence numbers as ranges, such as `3, 7-12`.
 fn seqs(seqs: &[u64]) -> String {
     let mut runs: Vec<(u64, u64)> = Vec::new();
     for seq in seqs {
@@ -295,7 +296,7 @@ async fn stopped(options: &ConnectArgs) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn seqs_are_told_in_runs() {
+    fn consecutive_seqs_are_formatted_as_ranges() {
         assert_eq!(super::seqs(&[3, 7, 8, 9, 11]), "3, 7-9, 11");
         assert_eq!(super::seqs(&[]), "");
     }

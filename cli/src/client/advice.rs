@@ -1,4 +1,4 @@
-//! The hint that is printed below an error, and says what to do about it.
+//! Hints that are printed below an error and suggest what to do about it.
 
 use hansard_client::ClientError;
 use hansard_domain::Refusal;
@@ -9,7 +9,7 @@ use hansard_proto::reason;
 #[error("deactivating the account")]
 pub(super) struct Deactivation;
 
-/// Advice for the person at the keyboard, where there is some.
+/// Returns a hint for the user, if there is one for this error.
 pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
     let is_deactivation = error.is::<Deactivation>();
     let error = error.downcast_ref::<ClientError>()?;
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn knows_what_to_do_about_the_usual_failures() {
+    fn common_errors_have_a_hint() {
         let refused = |reason: &str| {
             let detail = Detail { reason: reason.into(), ..Detail::default() };
             anyhow::Error::new(ClientError::Refused(Box::new(detail)))

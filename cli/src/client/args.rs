@@ -1,4 +1,4 @@
-//! The tree of client commands, and the arguments of those about messages, people and the cluster.
+//! The tree of client commands, and the arguments of the commands for messages, users and the cluster.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use super::room_args::RoomArgs;
 use super::schedule::LaterArgs;
 use crate::connect::{ConnectArgs, RepeatArgs};
 
-/// The commands that talk to a router.
+/// The commands that connect to a router.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClientCommand {
     /// Create and manage rooms and their members.
@@ -112,7 +112,7 @@ pub(crate) enum ClientCommand {
     Cluster(ClusterArgs),
 }
 
-/// Whom a message mentions, and whether it is meant so.
+/// The mentions in a message, and the flag that overrides a content rule's warning.
 #[derive(Debug, Args)]
 pub(crate) struct MentionArgs {
     /// Mention a user, by id or token subject. Can be repeated.
@@ -129,7 +129,6 @@ pub(crate) struct MentionArgs {
     pub(crate) confirmed: bool,
 }
 
-/// `reply ROOM SEQ TEXT`
 #[derive(Debug, Args)]
 pub(crate) struct ReplyArgs {
     #[command(flatten)]
@@ -149,7 +148,6 @@ pub(crate) struct ReplyArgs {
     pub(crate) text: String,
 }
 
-/// `thread ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct ThreadArgs {
     #[command(flatten)]
@@ -163,7 +161,6 @@ pub(crate) struct ThreadArgs {
     pub(crate) limit: u32,
 }
 
-/// `pin ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct PinArgs {
     #[command(flatten)]
@@ -179,7 +176,6 @@ pub(crate) struct PinArgs {
     pub(crate) remove: bool,
 }
 
-/// `pins ROOM`
 #[derive(Debug, Args)]
 pub(crate) struct PinsArgs {
     #[command(flatten)]
@@ -188,7 +184,7 @@ pub(crate) struct PinsArgs {
     pub(crate) room: String,
 }
 
-/// `mentions` and `inbox`
+/// The arguments of `mentions` and `inbox`.
 #[derive(Debug, Args)]
 pub(crate) struct MentionsArgs {
     #[command(flatten)]
@@ -198,7 +194,6 @@ pub(crate) struct MentionsArgs {
     pub(crate) limit: u32,
 }
 
-/// `search WORDS...`
 #[derive(Debug, Args)]
 pub(crate) struct SearchArgs {
     #[command(flatten)]
@@ -214,7 +209,6 @@ pub(crate) struct SearchArgs {
     pub(crate) limit: u32,
 }
 
-/// `dm PERSON...`
 #[derive(Debug, Args)]
 pub(crate) struct DmArgs {
     #[command(flatten)]
@@ -226,7 +220,6 @@ pub(crate) struct DmArgs {
     pub(crate) people: Vec<String>,
 }
 
-/// `send ROOM TEXT`
 #[derive(Debug, Args)]
 pub(crate) struct SendArgs {
     #[command(flatten)]
@@ -247,7 +240,6 @@ pub(crate) struct SendArgs {
     pub(crate) text: Option<String>,
 }
 
-/// `tail ROOM`
 #[derive(Debug, Args)]
 pub(crate) struct TailArgs {
     #[command(flatten)]
@@ -262,12 +254,12 @@ pub(crate) struct TailArgs {
     pub(crate) count: Option<u64>,
 }
 
-/// Where a tail starts.
+/// The position at which `hansard tail` starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TailFrom {
-    /// With what happens from now on.
+    /// Start with the next new event.
     Now,
-    /// At this seq.
+    /// Start at this seq.
     Seq(u64),
 }
 
@@ -280,7 +272,6 @@ fn parse_from(text: &str) -> Result<TailFrom, String> {
     }
 }
 
-/// `history ROOM`
 #[derive(Debug, Args)]
 pub(crate) struct HistoryArgs {
     #[command(flatten)]
@@ -311,7 +302,6 @@ fn parse_age(text: &str) -> Result<Duration, String> {
     seconds.map(Duration::from_secs_f64).ok_or_else(|| "expected a number of seconds from 0.001 to 60".to_owned())
 }
 
-/// `edit ROOM SEQ TEXT`
 #[derive(Debug, Args)]
 pub(crate) struct EditArgs {
     #[command(flatten)]
@@ -329,7 +319,6 @@ pub(crate) struct EditArgs {
     pub(crate) text: String,
 }
 
-/// `redact ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct RedactArgs {
     #[command(flatten)]
@@ -345,7 +334,6 @@ pub(crate) struct RedactArgs {
     pub(crate) reason: String,
 }
 
-/// `react ROOM SEQ REACTION`
 #[derive(Debug, Args)]
 pub(crate) struct ReactArgs {
     #[command(flatten)]
@@ -363,7 +351,6 @@ pub(crate) struct ReactArgs {
     pub(crate) remove: bool,
 }
 
-/// `reactions ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct ReactionsArgs {
     #[command(flatten)]
@@ -374,7 +361,6 @@ pub(crate) struct ReactionsArgs {
     pub(crate) seq: u64,
 }
 
-/// `mark-unread ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct MarkUnreadArgs {
     #[command(flatten)]
@@ -391,7 +377,6 @@ pub(crate) struct MarkUnreadArgs {
     pub(crate) clear: bool,
 }
 
-/// `read ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct ReadArgs {
     #[command(flatten)]
@@ -404,7 +389,6 @@ pub(crate) struct ReadArgs {
     pub(crate) seq: u64,
 }
 
-/// `unread [ROOM...]`
 #[derive(Debug, Args)]
 pub(crate) struct UnreadArgs {
     #[command(flatten)]
@@ -413,7 +397,6 @@ pub(crate) struct UnreadArgs {
     pub(crate) rooms: Vec<String>,
 }
 
-/// `people`
 #[derive(Debug, Args)]
 pub(crate) struct PeopleArgs {
     #[command(flatten)]
@@ -424,7 +407,6 @@ pub(crate) struct PeopleArgs {
     pub(crate) command: Option<PeopleCommand>,
 }
 
-/// `cluster …`
 #[derive(Debug, Args)]
 pub(crate) struct ClusterArgs {
     #[command(flatten)]
@@ -435,7 +417,7 @@ pub(crate) struct ClusterArgs {
     pub(crate) command: ClusterCommand,
 }
 
-/// What to do with the cluster. A NODE is an id or a name; a SHARD is an id, an ordinal, or `meta`.
+/// The subcommands of `hansard cluster`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
     /// Show the nodes, the shards and their leaders.

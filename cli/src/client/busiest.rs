@@ -10,7 +10,6 @@ use crate::lookup::people::NameCache;
 use crate::output::{Output, print, render};
 use crate::parse::duration;
 
-/// Whom to show.
 #[derive(Debug, Args)]
 pub(crate) struct BusiestArgs {
     #[command(flatten)]
@@ -23,7 +22,7 @@ pub(crate) struct BusiestArgs {
     most: u32,
 }
 
-/// Shows who has written most.
+/// Prints the users who sent the most messages.
 pub(super) async fn run(args: &BusiestArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let since = SystemTime::now().checked_sub(args.since).unwrap_or(SystemTime::UNIX_EPOCH);

@@ -1,4 +1,4 @@
-//! `hansard call`.
+//! `hansard call`: starts or joins a call.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -8,7 +8,6 @@ use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
 
-/// `call …`
 #[derive(Debug, Args)]
 pub(crate) struct CallArgs {
     #[command(flatten)]

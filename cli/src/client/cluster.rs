@@ -14,9 +14,9 @@ use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
 
-/// Runs a cluster command.
 pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: ClusterCommand) -> anyhow::Result<()> {
-    // A session would need a quorum of meta, and the status is wanted most where there is none.
+    // Try without a session first. A session needs a quorum of `meta`, and the status matters most when that quorum is
+    // lost.
     if matches!(command, ClusterCommand::Status)
         && let Some(status) = look_at_cluster(&options.config()?).await
     {
@@ -91,7 +91,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
     }
 }
 
-/// A node's id, from that or from its name.
+/// Resolves a node id or name to the node's id.
 async fn node_id(client: &Client, node: &str) -> anyhow::Result<u64> {
     if let Ok(id) = node.parse() {
         return Ok(id);
@@ -99,7 +99,8 @@ async fn node_id(client: &Client, node: &str) -> anyhow::Result<u64> {
     named(&client.cluster_status().await?, node)
 }
 
-/// The one node of this name that is not gone: a restored cluster has namesakes of before.
+/// Returns the id of the only node with this name. Ignores decommissioned nodes, because a restored cluster still lists
+/// earlier nodes with the same names.
 fn named(status: &GetClusterStatusResponse, name: &str) -> anyhow::Result<u64> {
     let is_gone = |node: &&Node| node.state() == NodeState::Decommissioned;
     let living: Vec<&Node> = status.nodes.iter().filter(|node| !is_gone(node)).collect();
@@ -117,13 +118,13 @@ fn named(status: &GetClusterStatusResponse, name: &str) -> anyhow::Result<u64> {
     }
 }
 
-/// Shards of which an operator has placed something.
+/// Returns the shards whose leader or voters an operator has pinned.
 fn placed(status: &GetClusterStatusResponse) -> Vec<String> {
     let is_placed = |shard: &&Shard| shard.ordered_leader != 0 || !shard.ordered_voters.is_empty();
     status.shards.iter().filter(is_placed).map(|shard| shard.name.clone()).collect()
 }
 
-/// Prints a status.
+/// Prints the cluster's status.
 pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow::Result<()> {
     if output == Output::Json {
         return render::message(status);
@@ -137,7 +138,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             |node| node.name.clone(),
         )
     };
-    // Operators alone are told sizes and addresses.
+    // Only operators receive sizes and addresses. Other users get 0, which is shown as a dash.
     let told = |size: u64| if size == 0 { "-".to_owned() } else { size.to_string() };
     let names = |ids: &[u64]| ids.iter().map(|id| name(*id)).collect::<Vec<_>>().join(" ");
     print::line(&format!("cluster {}", status.cluster))?;
@@ -224,7 +225,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     super::links::show(status)
 }
 
-/// How far a clock is ahead, to a tenth of a second; nothing is neither ahead nor behind.
+/// Formats a clock offset, rounded to a tenth of a second. Zero is shown without a sign.
 fn ahead(ms: i64) -> String {
     match (ms + 50 * ms.signum()) / 100 {
         0 => "0.0 s".to_owned(),
@@ -237,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_that_of_the_node_that_is_still_there() {
+    fn node_lookup_by_name_ignores_decommissioned_nodes() {
         let node = |id, name: &str, state: NodeState| Node {
             id,
             name: name.to_owned(),

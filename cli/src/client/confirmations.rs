@@ -1,4 +1,4 @@
-//! `hansard confirm` and `confirmations`: messages that ask their readers for a yes.
+//! `hansard confirm` and `hansard confirmations`: give, request and list read confirmations.
 
 use std::time::SystemTime;
 
@@ -16,7 +16,6 @@ use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
 use crate::parse::timestamp;
 
-/// `confirm ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmArgs {
     #[command(flatten)]
@@ -29,7 +28,6 @@ pub(crate) struct ConfirmArgs {
     seq: u64,
 }
 
-/// `confirmations …`
 #[derive(Debug, Args)]
 pub(crate) struct ConfirmationsArgs {
     #[command(flatten)]
@@ -78,13 +76,13 @@ enum ConfirmationsCommand {
     },
 }
 
-/// Confirms a message.
+/// Confirms that the caller has read a message.
 pub(crate) async fn confirm(args: &ConfirmArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     show_commit(&args.options, &client.acknowledge(&room_id(&client, &args.room).await?, args.seq).await?)
 }
 
-/// Runs a command; without one it shows what waits for the caller.
+/// Runs a subcommand. Without a subcommand, lists the messages that await the caller's confirmation.
 pub(crate) async fn run(args: &ConfirmationsArgs) -> Result<()> {
     let (client, output) = (args.repeat.with(args.options.connect().await?), args.options.output);
     match &args.command {

@@ -1,10 +1,10 @@
-//! What `hansard cluster status` says of offices that are cut off.
+//! The lines of `hansard cluster status` that report isolated or unreachable offices.
 
 use hansard_client::v1::{CutOffice, GetClusterStatusResponse};
 
 use crate::output::render;
 
-/// The lines that say whether a status may be old, and which offices are cut off.
+/// Returns a warning if the status may be out of date, and one line for each isolated or unreachable office.
 pub(super) fn lines(status: &GetClusterStatusResponse) -> Vec<String> {
     let old =
         "UNCONFIRMED: the meta shard has no reachable leader; this status comes from one node and may be out of date";
@@ -12,7 +12,7 @@ pub(super) fn lines(status: &GetClusterStatusResponse) -> Vec<String> {
     status.unconfirmed.then(|| old.to_owned()).into_iter().chain(offices).collect()
 }
 
-/// What an operator must know who changes the settings of an office that does not answer.
+/// Returns the warning for an operator who changes the settings of an unreachable office.
 pub(super) fn warning(status: &GetClusterStatusResponse, site: &str) -> Option<String> {
     status.cut_off.iter().any(|office| office.site == site).then(|| {
         let site = render::printable(site);
@@ -20,7 +20,7 @@ pub(super) fn warning(status: &GetClusterStatusResponse, site: &str) -> Option<S
     })
 }
 
-/// One line for an office.
+/// Describes the state and lease of one isolated or unreachable office.
 fn line(office: &CutOffice, strict: bool) -> String {
     let site = render::printable(&office.site);
     let since = office.since.map(|at| format!(" since {}", render::zoned_time(at.seconds))).unwrap_or_default();
@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn alone_is_told_from_unheard_and_from_a_lease_that_is_over() {
+    fn status_distinguishes_isolated_unreachable_and_expired_offices() {
         let said = |alone, seconds| {
             let lease_left = Some(prost_types::Duration { seconds, nanos: 0 });
             line(&CutOffice { site: "bangalore".into(), alone, since: None, lease_left }, false)
@@ -84,11 +84,11 @@ mod tests {
     }
 
     #[test]
-    fn an_old_view_is_marked_and_a_change_of_an_unheard_office_is_warned_of() {
+    fn stale_status_and_unreachable_office_produce_warnings() {
         let unheard = CutOffice { site: "bangalore".into(), ..Default::default() };
         let status = GetClusterStatusResponse { unconfirmed: true, cut_off: vec![unheard], ..Default::default() };
-        let said = lines(&status);
-        assert!(said[0].starts_with("UNCONFIRMED") && said[1].starts_with("UNREACHABLE"), "{said:?}");
+        let output = lines(&status);
+        assert!(output[0].starts_with("UNCONFIRMED") && output[1].starts_with("UNREACHABLE"), "{output:?}");
         assert!(warning(&status, "bangalore").is_some() && warning(&status, "boston").is_none());
         assert!(lines(&GetClusterStatusResponse::default()).is_empty());
     }

@@ -1,4 +1,4 @@
-//! `hansard directory`: who works where, at what, and what time it is there.
+//! `hansard directory`: lists colleagues with their job title, office and local time.
 
 use anyhow::Result;
 use chrono::Utc;
@@ -10,7 +10,6 @@ use super::pages;
 use crate::connect::ConnectArgs;
 use crate::output::{Output, render};
 
-/// `directory [WORDS...]`
 #[derive(Debug, Args)]
 pub(crate) struct DirectoryArgs {
     #[command(flatten)]
@@ -19,7 +18,7 @@ pub(crate) struct DirectoryArgs {
     words: Vec<String>,
 }
 
-/// Prints the people who fit.
+/// Prints the users who match the query.
 pub(crate) async fn run(args: &DirectoryArgs) -> Result<()> {
     let (client, query) = (args.options.connect().await?, args.words.join(" "));
     let people = pages::all(async |size, token| {
@@ -33,7 +32,7 @@ pub(crate) async fn run(args: &DirectoryArgs) -> Result<()> {
     show(args.options.output, people)
 }
 
-/// Prints people as colleagues know them.
+/// Prints the users' directory profiles.
 pub(super) fn show(output: Output, people: Vec<Person>) -> Result<()> {
     if output == Output::Json {
         return people.iter().try_for_each(render::message);

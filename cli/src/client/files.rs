@@ -1,4 +1,4 @@
-//! `hansard file`, and the files of `hansard send`.
+//! `hansard file`, and the file uploads of `hansard send`.
 
 use std::path::{Path, PathBuf};
 
@@ -14,7 +14,6 @@ use crate::lookup::people::NameCache;
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
 
-/// `file …`
 #[derive(Debug, Args)]
 pub(crate) struct FileArgs {
     #[command(flatten)]
@@ -48,7 +47,6 @@ pub(crate) enum FileCommand {
     },
 }
 
-/// Does what was asked for.
 pub(crate) async fn run(args: &FileArgs) -> Result<()> {
     let client = args.options.connect().await?;
     match &args.command {
@@ -95,7 +93,7 @@ async fn get(client: &Client, room: &str, seq: u64, number: usize, to: Option<&P
     let mut out = tokio::fs::File::create_new(&to).await.with_context(|| format!("cannot write {shown} (--to)"))?;
     let place = FilePlace { room: &room, seq, file: number };
     if let Err(error) = client.download(place, &mut out).await {
-        // Half a file looks like a whole one.
+        // Remove the partial download, which could be mistaken for a complete file.
         tokio::fs::remove_file(&to)
             .await
             .with_context(|| format!("cannot remove the incomplete download {shown}; delete it manually"))?;
@@ -104,13 +102,14 @@ async fn get(client: &Client, room: &str, seq: u64, number: usize, to: Option<&P
     print::line(&shown.to_string())
 }
 
-/// The name that the file has, as one in this directory: others have chosen it.
+/// Returns the attachment's name, sanitised so that it stays in the current directory. The name is untrusted, because
+/// the sender chose it.
 fn own_name(file: &File) -> PathBuf {
     let name = file.name.trim_start_matches('.').replace(['/', '\\'], "_");
     if name.is_empty() { "file".into() } else { name.into() }
 }
 
-/// The draft with these files, uploaded.
+/// Uploads the files and attaches them to the draft.
 pub(super) async fn attach(client: &Client, mut draft: Draft, files: &[PathBuf]) -> Result<Draft> {
     for path in files {
         let shown = path.display();
@@ -126,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_elses_name_leads_out_of_this_directory() {
+    fn attachment_name_cannot_escape_current_directory() {
         let named = |name: &str| own_name(&File { name: name.into(), ..File::default() });
         for (name, stored) in
             [("a b.txt", "a b.txt"), ("../../etc/passwd", "_.._etc_passwd"), (".bashrc", "bashrc"), ("..", "file")]

@@ -1,4 +1,4 @@
-//! `hansard threads`.
+//! `hansard threads`: lists, follows and unfollows threads.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -10,7 +10,6 @@ use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
 
-/// `threads …`
 #[derive(Debug, Args)]
 pub(crate) struct ThreadsArgs {
     #[command(flatten)]
