@@ -1,4 +1,4 @@
-//! Calls about accounts: what people say of themselves, by what they come in, and acts of two people.
+//! Account calls: profiles, settings, credentials and approval requests.
 
 use std::time::{Duration, SystemTime};
 
@@ -19,16 +19,16 @@ use sha2::{Digest, Sha256};
 
 use crate::{Client, ClientError, dice, rooms::required};
 
-/// A secret that only whoever made it has, and the credential that it is of.
+/// A newly issued credential and its secret, which only the caller knows.
 #[derive(Debug, Clone)]
 pub struct Issued {
-    /// As a token or in a link.
+    /// The secret, for use as a token or in a link.
     pub secret: String,
-    /// What the server keeps.
+    /// The credential as the server stores it.
     pub credential: Credential,
 }
 
-/// 32 random bytes as text, and their hash.
+/// Generates a secret of 32 random bytes. Returns its text form and its SHA-256 hash.
 fn draw() -> (String, Vec<u8>) {
     let secret: [u8; 32] = dice::random();
     (format!("hansard_{}", BASE64URL_NOPAD.encode(&secret)), Sha256::digest(secret).to_vec())
@@ -39,12 +39,14 @@ pub(crate) fn in_time(life: Duration) -> Option<prost_types::Timestamp> {
 }
 
 impl Client {
-    /// This person, with the settings that clients keep there.
+    /// Returns the current user and the client settings stored in their account.
     pub async fn account(&self) -> Result<GetAccountResponse, ClientError> {
         self.call("hansard.v1.AccountService/GetAccount", &GetAccountRequest {}, None).await
     }
 
-    /// Keeps settings, JSON, for this person's clients; `revision` is that of those that were read. Returns the new one.
+    /// Stores the current user's client settings as JSON, and returns their new revision.
+    ///
+    /// `revision` is the revision of the settings that the caller last read.
     pub async fn set_settings(&self, settings: &str, revision: u64) -> Result<u64, ClientError> {
         let request_id = self.request_id().to_string();
         let request = SetSettingsRequest { request_id, settings: settings.to_owned(), revision };
@@ -53,7 +55,7 @@ impl Client {
         Ok(response.revision)
     }
 
-    /// Says whether and when this person is told by e-mail that something waits for them; by `None` it is as the company has it.
+    /// Sets whether and when the current user receives digest e-mails. `None` restores the company's default.
     pub async fn set_digest(&self, digest: Option<DigestSettings>) -> Result<(), ClientError> {
         let request = SetDigestRequest { request_id: self.request_id().to_string(), digest };
         let done: Result<SetDigestResponse, _> =
@@ -61,7 +63,7 @@ impl Client {
         done.map(drop)
     }
 
-    /// People by the beginnings of words of their names, user names and addresses; `page_token` is empty for the first page.
+    /// Finds users by word prefixes of their names, user names and addresses. `page_token` is empty for the first page.
     pub async fn find_people(
         &self,
         query: &str,
@@ -72,7 +74,7 @@ impl Client {
         self.call("hansard.v1.PersonService/FindPeople", &request, None).await
     }
 
-    /// Says how this person can be reached, or, by `None`, that they are there again. It stays when all sessions end.
+    /// Sets the current user's out-of-office note, or clears it with `None`. The note outlasts the user's sessions.
     pub async fn set_absence(&self, absence: Option<Absence>) -> Result<Person, ClientError> {
         let request = SetAbsenceRequest { request_id: self.request_id().to_string(), absence };
         let response: SetAbsenceResponse =
@@ -80,7 +82,7 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// Changes what this person says of themselves; the request's id is filled in.
+    /// Updates the current user's profile. The request id is filled in automatically.
     pub async fn set_profile(&self, profile: SetProfileRequest) -> Result<Person, ClientError> {
         let request = SetProfileRequest { request_id: self.request_id().to_string(), ..profile };
         let response: SetProfileResponse =
@@ -88,12 +90,12 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// A page of groups.
+    /// Returns a page of groups.
     pub async fn groups(&self, page_size: i32, page_token: &str) -> Result<ListGroupsResponse, ClientError> {
         self.find_groups("", page_size, page_token).await
     }
 
-    /// Groups by the beginnings of words of their names; `page_token` is empty for the first page.
+    /// Finds groups by word prefixes of their names. `page_token` is empty for the first page.
     pub async fn find_groups(
         &self,
         query: &str,
@@ -104,7 +106,7 @@ impl Client {
         self.call("hansard.v1.PersonService/ListGroups", &request, None).await
     }
 
-    /// A page of a group's members.
+    /// Returns a page of a group's members.
     pub async fn group_members(
         &self,
         group: &str,
@@ -115,7 +117,7 @@ impl Client {
         self.call("hansard.v1.PersonService/ListGroupMembers", &request, None).await
     }
 
-    /// By what somebody comes in; an empty `person` is this one.
+    /// Lists a user's credentials. An empty `person` means the current user.
     pub async fn credentials(&self, person: &str) -> Result<Vec<Credential>, ClientError> {
         let request = ListCredentialsRequest { person: person.to_owned() };
         let response: ListCredentialsResponse =
@@ -123,7 +125,8 @@ impl Client {
         Ok(response.credentials)
     }
 
-    /// Makes a token for this person, or, if `person` is not empty, for a bot of theirs. The server never sees the secret.
+    /// Creates a token for the current user, or for their bot `person` if that is not empty. The server never sees the
+    /// secret.
     pub async fn create_token(
         &self,
         label: &str,
@@ -145,7 +148,7 @@ impl Client {
         Ok(Issued { secret, credential: required(response.credential, "credential")? })
     }
 
-    /// Ends a credential, and the sessions that came by it.
+    /// Revokes a credential and ends the sessions that were opened with it.
     pub async fn end_credential(&self, id: &str) -> Result<(), ClientError> {
         let request = EndCredentialRequest { request_id: self.request_id().to_string(), id: id.to_owned() };
         let _: EndCredentialResponse =
@@ -153,7 +156,7 @@ impl Client {
         Ok(())
     }
 
-    /// Makes a bot that this person owns.
+    /// Creates a bot that the current user owns.
     pub async fn create_bot(&self, name: &str) -> Result<Person, ClientError> {
         let request = CreateBotRequest { request_id: self.request_id().to_string(), name: name.to_owned() };
         let response: CreateBotResponse =
@@ -161,7 +164,7 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// For operators: gives a bot whose owner has left another owner, who is somebody else than this person.
+    /// For operators: assigns a new owner to a bot whose owner has left. The caller cannot be the new owner.
     pub async fn set_bot_owner(&self, bot: &str, owner: &str) -> Result<Person, ClientError> {
         let request_id = self.request_id().to_string();
         let request = SetBotOwnerRequest { request_id, bot: bot.to_owned(), owner: owner.to_owned() };
@@ -170,8 +173,9 @@ impl Client {
         required(response.bot, "bot")
     }
 
-    /// For operators: invites somebody; the request's id, secret and end are filled in. The secret goes into the link:
-    /// `ROUTER/join#SECRET`.
+    /// For operators: creates an invitation. The request id, secret hash and expiry are filled in automatically.
+    ///
+    /// The invitation link is `ROUTER/join#SECRET`.
     pub async fn create_invitation(
         &self,
         guest: CreateInvitationRequest,
@@ -185,7 +189,7 @@ impl Client {
         Ok(Issued { secret, credential: required(response.credential, "credential")? })
     }
 
-    /// The same for somebody new whose account is to end at a time.
+    /// Like [`Client::create_invitation`], but for a new user whose account expires at `account_ends`.
     pub async fn invite_guest(
         &self,
         guest: CreateInvitationRequest,
@@ -206,7 +210,7 @@ impl Client {
         Ok(Issued { secret, credential: required(response.credential, "credential")? })
     }
 
-    /// For operators: says when somebody's account ends; none: never.
+    /// For operators: sets when a user's account expires. `None` means never.
     pub async fn set_account_end(&self, person: &str, ends: Option<Timestamp>) -> Result<Person, ClientError> {
         let request =
             SetAccountEndRequest { request_id: self.request_id().to_string(), person: person.to_owned(), ends };
@@ -215,7 +219,7 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// For operators: locks somebody out, or lets them in again.
+    /// For operators: deactivates or reactivates a user.
     pub async fn set_person_active(&self, person: &str, active: bool) -> Result<Person, ClientError> {
         let request_id = self.request_id().to_string();
         let request = SetPersonActiveRequest { request_id, person: person.to_owned(), active };
@@ -224,7 +228,7 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// For operators: asks for somebody to get the operator's role, or to lose it. It waits for a second operator.
+    /// For operators: requests that a user gain or lose the operator role. A second operator must approve.
     pub async fn ask_operator(&self, person: &str, operator: bool) -> Result<Act, ClientError> {
         let set = SetOperator { person: person.to_owned(), operator };
         let what = Some(Deed { deed: Some(deed::Deed::SetOperator(set)) });
@@ -234,7 +238,7 @@ impl Client {
         required(response.act, "act")
     }
 
-    /// For operators: asks for somebody to become a records officer, or to be one no more. It waits for a second operator.
+    /// For operators: requests that a user gain or lose the records officer role. A second operator must approve.
     pub async fn ask_officer(&self, person: &str, officer: bool) -> Result<Act, ClientError> {
         let set = SetOfficer { person: person.to_owned(), officer };
         let what = Some(Deed { deed: Some(deed::Deed::SetOfficer(set)) });
@@ -244,7 +248,7 @@ impl Client {
         required(response.act, "act")
     }
 
-    /// For operators: asks for the clocks to be believed, which say that time though the cluster does not believe it.
+    /// For operators: requests that the cluster trust its clocks, which have jumped to `time`.
     pub async fn ask_to_believe_clocks(&self, time: prost_types::Timestamp) -> Result<Act, ClientError> {
         let what = Some(Deed { deed: Some(deed::Deed::BelieveTime(BelieveTime { time: Some(time) })) });
         let request = AskActRequest { request_id: self.request_id().to_string(), what };
@@ -253,7 +257,7 @@ impl Client {
         required(response.act, "act")
     }
 
-    /// For operators: says yes to an act that another one asked for.
+    /// For operators: approves another operator's approval request.
     pub async fn confirm_act(&self, id: &str) -> Result<Act, ClientError> {
         let request = ConfirmActRequest { request_id: self.request_id().to_string(), id: id.to_owned() };
         let response: ConfirmActResponse =
@@ -261,7 +265,7 @@ impl Client {
         required(response.act, "act")
     }
 
-    /// For operators: says no to an act.
+    /// For operators: rejects an approval request.
     pub async fn refuse_act(&self, id: &str) -> Result<Act, ClientError> {
         let request = RefuseActRequest { request_id: self.request_id().to_string(), id: id.to_owned() };
         let response: RefuseActResponse =
@@ -269,7 +273,7 @@ impl Client {
         required(response.act, "act")
     }
 
-    /// A page of acts of two people, the newest first.
+    /// Returns a page of approval requests, newest first.
     pub async fn acts(
         &self,
         only_open: bool,

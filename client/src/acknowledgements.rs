@@ -1,4 +1,4 @@
-//! Calls about messages that ask their readers to confirm them.
+//! Calls for read confirmations.
 
 use hansard_proto::v1::{
     AcknowledgeRequest, AcknowledgeResponse, AskAcknowledgementRequest, AskAcknowledgementResponse, Commit,
@@ -11,7 +11,8 @@ use prost_types::Timestamp;
 use crate::{Client, ClientError, rooms::required};
 
 impl Client {
-    /// Asks the members who see an own message to confirm it until `due`. It can't be edited from then on.
+    /// Asks the members who can see one of the current user's messages to confirm it by `due`. The message can no
+    /// longer be edited.
     pub async fn ask_acknowledgement(&self, room: &str, seq: u64, due: Timestamp) -> Result<Commit, ClientError> {
         let request = AskAcknowledgementRequest {
             request_id: self.request_id().to_string(),
@@ -24,7 +25,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Reminds those at once who have not confirmed an own message; at most once an hour.
+    /// Immediately reminds the members who have not confirmed one of the current user's messages. Allowed once an hour.
     pub async fn remind_unacknowledged(&self, room: &str, seq: u64) -> Result<(), ClientError> {
         let request =
             RemindUnacknowledgedRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
@@ -33,7 +34,7 @@ impl Client {
         Ok(())
     }
 
-    /// Confirms that this person has read a message. It can't be taken back.
+    /// Confirms that the current user has read a message. A confirmation cannot be withdrawn.
     pub async fn acknowledge(&self, room: &str, seq: u64) -> Result<Commit, ClientError> {
         let request = AcknowledgeRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
         let response: AcknowledgeResponse =
@@ -41,7 +42,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// A page of a room's messages that ask to be confirmed, newest first.
+    /// Returns a page of a room's messages that request a read confirmation, newest first.
     pub async fn acknowledgement_requests(
         &self,
         room: &str,
@@ -53,7 +54,8 @@ impl Client {
         self.call("hansard.v1.MessageService/ListAcknowledgementRequests", &request, None).await
     }
 
-    /// For a message's author and the room's owners: a page of who has confirmed it when, and who has not.
+    /// For a message's author and the room's owners: returns a page of members, with whether and when each confirmed
+    /// it.
     pub async fn acknowledgements(
         &self,
         room: &str,
@@ -66,7 +68,7 @@ impl Client {
         self.call("hansard.v1.MessageService/ListAcknowledgements", &request, None).await
     }
 
-    /// A page of the messages that this person has yet to confirm, over all rooms, newest first.
+    /// Returns a page of the messages in all rooms that the current user has yet to confirm, newest first.
     pub async fn unacknowledged(
         &self,
         page_size: i32,

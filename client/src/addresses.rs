@@ -1,4 +1,4 @@
-//! Which routers to try, and in what order.
+//! Chooses the order in which routers are tried.
 
 use std::collections::HashMap;
 
@@ -6,42 +6,40 @@ use hansard_proto::v1::Welcome;
 
 use crate::dice;
 
-/// How many routers are remembered; those of the configuration always are.
+/// The maximum number of remembered routers. Configured routers are always kept.
 const MOST: usize = 64;
 
-/// The routers of the configuration, and those learned from them.
+/// The configured routers, and the routers learned from their welcome frames.
 #[derive(Debug)]
 pub(crate) struct Addresses {
     all: Vec<String>,
     next: usize,
     hint: Option<String>,
-    /// The site of each address that leads to one.
+    /// The site of each address that belongs to a single site.
     sites: HashMap<String, String>,
     /// Sites in the order in which they are tried.
     ranking: Vec<String>,
-    /// Addresses that are not tried again before all others were.
+    /// Addresses that are skipped until all others have been tried.
     tried: Vec<String>,
 }
 
 impl Addresses {
-    /// Starts anywhere in the list, so that many clients spread over the routers.
+    /// Starts at a random position in the list, so that clients spread over the routers.
     pub(crate) fn new(routers: &[String]) -> Self {
         let all: Vec<_> = routers.iter().filter_map(|router| normal(router)).collect();
         let next = if all.is_empty() { 0 } else { dice::index(all.len()) };
         Self { all, next, hint: None, sites: HashMap::new(), ranking: Vec::new(), tried: Vec::new() }
     }
 
-    /// Whether there is nobody to try.
     pub(crate) fn is_empty(&self) -> bool {
         self.all.is_empty()
     }
 
-    /// How many there are to try.
     pub(crate) fn len(&self) -> usize {
         self.all.len()
     }
 
-    /// The next router to try: the hint if there is one, else the next in turn of the best site that has one untried.
+    /// Returns the hinted router, if any. Otherwise goes round-robin through the best site that has an untried router.
     pub(crate) fn next(&mut self) -> String {
         if let Some(hint) = self.hint.take() {
             return hint;
@@ -57,13 +55,14 @@ impl Addresses {
         self.all[index].clone()
     }
 
-    /// Lower is better. An address without a site, such as a name for all offices, comes right after the best site.
+    /// Ranks an address; lower is better. An address without a site, such as a DNS name for all offices, comes right
+    /// after the best site.
     fn rank(&self, address: &str) -> usize {
         let Some(site) = self.sites.get(address) else { return 1 };
         self.ranking.iter().position(|ranked| ranked == site).map_or(usize::MAX, |position| 2 * position)
     }
 
-    /// Begins again at the best site; an address that has just `failed` comes last.
+    /// Starts again at the best site. The address that has just `failed` is tried last.
     pub(crate) fn rewind(&mut self, failed: Option<&str>) {
         self.tried = failed.map(str::to_owned).into_iter().collect();
     }
@@ -73,7 +72,7 @@ impl Addresses {
         self.ranking = ranking;
     }
 
-    /// Remembers other routers and their sites. What is no URL of ours is passed over.
+    /// Remembers the routers and sites that a welcome frame lists. Ignores URLs with an unsupported scheme.
     pub(crate) fn learn(&mut self, welcome: &Welcome) {
         let urls = welcome.alternates.iter().chain(welcome.routers.iter().map(|router| &router.url));
         for address in urls.filter_map(|address| normal(address)) {
@@ -97,7 +96,7 @@ impl Addresses {
     }
 }
 
-/// The URL without a trailing slash; `host:port` alone means plaintext.
+/// Normalises an address to an HTTP(S) URL without a trailing slash. A bare `host:port` means plaintext.
 pub(crate) fn normal(address: &str) -> Option<String> {
     let address = address.trim().trim_end_matches('/');
     match address.split_once("://") {
@@ -115,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn goes_round_and_takes_hints_first() {
+    fn routers_rotate_and_hint_is_tried_first() {
         let mut addresses = Addresses::new(&["http://a:1/".into(), "b:2".into(), "ws://c:3".into()]);
         let two = [addresses.next(), addresses.next()];
         assert!(two.contains(&"http://a:1".to_owned()) && two.contains(&"http://b:2".to_owned()));
@@ -127,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn the_best_site_is_tried_first_and_a_router_that_failed_last() {
+    fn best_site_is_tried_first_and_failed_router_last() {
         let mut addresses = Addresses::new(&["all".into()]);
         let at = |site: &str, url: &str| RouterAddress { site: site.into(), url: url.into() };
         let routers = vec![at("boston", "b1"), at("boston", "b2"), at("bangalore", "i"), at("denver", "d")];
@@ -140,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn remembers_a_bounded_number() {
+    fn number_of_remembered_routers_is_bounded() {
         let mut addresses = Addresses::new(&["http://a:1".into()]);
         let many: Vec<_> = (0..1_000).map(|port| format!("http://b:{port}")).collect();
         addresses.learn(&Welcome { alternates: many, ..Welcome::default() });

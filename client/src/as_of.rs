@@ -1,4 +1,4 @@
-//! Reads that take an old answer where a room's home can't be reached, and branches of such rooms.
+//! Reads that accept stale data while a room's home office is unreachable, and calls for branches of such rooms.
 
 use hansard_proto::reason;
 use hansard_proto::v1::{
@@ -11,17 +11,17 @@ use prost_types::Timestamp;
 use crate::rooms::required;
 use crate::{Client, ClientError};
 
-/// An answer that may be old.
+/// A response that may be stale.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct AsOf<T> {
-    /// What was asked for.
+    /// The response to the read.
     pub answer: T,
-    /// `None` if all could be reached. Else what was committed after this time may be missing.
+    /// `None` if the data is current. Otherwise, changes committed after this time may be missing.
     pub as_of: Option<Timestamp>,
 }
 
-/// Makes a read by `ReadAsOf`, or by itself at a router of a release that has no offices.
+/// Performs a read through `ReadAsOf`. Falls back to the plain method if the router is too old to support offices.
 macro_rules! read_as_of {
     ($client:ident, $service:literal, $read:ident, $request:expr) => {{
         let request = $request;
@@ -39,7 +39,7 @@ macro_rules! read_as_of {
 }
 
 impl Client {
-    /// As [`Client::history`]; of a room that can't be reached, as it stood when it last could.
+    /// Like [`Client::history`], but returns the last known state if the room is unreachable.
     pub async fn history_as_of(
         &self,
         room: &str,
@@ -52,13 +52,13 @@ impl Client {
         read_as_of!(self, "MessageService", ListHistory, request)
     }
 
-    /// As [`Client::room`]; a room that can't be reached has its `as_of`.
+    /// Like [`Client::room`], but an unreachable room is returned with `as_of` set.
     pub async fn room_as_of(&self, room: &str) -> Result<Room, ClientError> {
         let found = read_as_of!(self, "RoomService", GetRoom, GetRoomRequest { room: room.to_owned() })?;
         required(found.answer.room, "room")
     }
 
-    /// As [`Client::list_rooms`]; the rooms that can't be reached have their `as_of`.
+    /// Like [`Client::list_rooms`], but unreachable rooms are returned with `as_of` set.
     pub async fn list_rooms_as_of(
         &self,
         filter: RoomFilter,
@@ -69,7 +69,7 @@ impl Client {
         read_as_of!(self, "RoomService", ListRooms, request).map(|found| found.answer)
     }
 
-    /// As [`Client::members`]; of a room that can't be reached, as it stood when it last could.
+    /// Like [`Client::members`], but returns the last known state if the room is unreachable.
     pub async fn members_as_of(
         &self,
         room: &str,
@@ -80,12 +80,12 @@ impl Client {
         read_as_of!(self, "RoomService", ListMembers, request)
     }
 
-    /// Creates or enters the branch in which the router's office talks on while a room can't be reached.
+    /// Creates or joins the branch in which the router's office continues the conversation of an unreachable room.
     pub async fn branch_room(&self, room: &str) -> Result<Room, ClientError> {
         self.join_branch(room, "").await
     }
 
-    /// Enters the branch that an entry `branch_linked` of a room names.
+    /// Joins the branch named by a room's `branch_linked` entry.
     pub async fn join_branch(&self, room: &str, branch: &str) -> Result<Room, ClientError> {
         let (request_id, room, branch) = (self.request_id().to_string(), room.to_owned(), branch.to_owned());
         let request = BranchRoomRequest { request_id, room, branch };

@@ -1,4 +1,4 @@
-//! Calls of who answers for the record, of auditors, and about the notice. Request ids are filled in.
+//! Calls for records officers, auditors and reviewers. Request ids are filled in automatically.
 
 use hansard_proto::v1::{
     self as whole, AskScopeResponse, AuditAcknowledgementsRequest, AuditAcknowledgementsResponse,
@@ -44,43 +44,45 @@ macro_rules! reads {
 }
 
 changes! {
-    /// For records officers: opens a case, gives it another title, or closes it.
+    /// For records officers: opens, renames or closes a case.
     save_case, "SaveCase", SaveCaseRequest => SaveCaseResponse;
-    /// For records officers: asks for an auditor to get a scope, which waits for a second person.
+    /// For records officers: requests a scope for an auditor. A second person must approve.
     ask_scope, "AskScope", AskScopeRequest => AskScopeResponse;
     /// For records officers: ends a scope.
     end_scope, "EndScope", EndScopeRequest => EndScopeResponse;
-    /// For records officers: keeps contents from being erased, in all rooms once this returns.
+    /// For records officers: places a legal hold, which prevents erasure. It is in effect in all rooms when this
+    /// returns.
     place_hold, "PlaceHold", PlaceHoldRequest => PlaceHoldResponse;
-    /// For records officers: asks for a hold to be lifted, which waits for a second person.
+    /// For records officers: requests that a legal hold be lifted. A second person must approve.
     lift_hold, "LiftHold", LiftHoldRequest => LiftHoldResponse;
-    /// For records officers: says how long contents are kept. Less time than now waits for a second person.
+    /// For records officers: sets a retention period. A second person must approve a shorter period.
     set_retention, "SetRetention", SetRetentionRequest => SetRetentionResponse;
-    /// For records officers: says for how long contents must be kept at least.
+    /// For records officers: sets a minimum retention period.
     set_least_time, "SetLeastTime", SetLeastTimeRequest => SetLeastTimeResponse;
-    /// For records officers: erases messages for good.
+    /// For records officers: erases messages permanently.
     erase_messages, "EraseMessages", EraseMessagesRequest => EraseMessagesResponse;
-    /// For records officers: a step of erasing all that somebody has said, in all rooms.
+    /// For records officers: performs one step of erasing all of a user's messages in all rooms.
     erase_person, "ErasePerson", ErasePersonRequest => ErasePersonResponse;
-    /// For reviewers: lets something pass that was held, rejects it, or notes that it was seen.
+    /// For reviewers: releases or rejects a held item, or marks an item as seen.
     decide_review, "DecideReview", DecideReviewRequest => DecideReviewResponse;
-    /// For records officers: releases a file that no scanner can look into.
+    /// For records officers: releases a file that no scanner can inspect.
     release_file, "ReleaseFile", ReleaseFileRequest => ReleaseFileResponse;
-    /// For records officers: publishes a notice, which all must accept from then on.
+    /// For records officers: publishes a notice that all users must then accept.
     publish_notice, "PublishNotice", PublishNoticeRequest => PublishNoticeResponse;
-    /// For auditors: makes a collection in a case, or says anew what it is for.
+    /// For auditors: creates a collection in a case, or updates its description.
     save_collection, "SaveCollection", SaveCollectionRequest => SaveCollectionResponse;
-    /// For auditors: puts messages that are in scope into a collection, or takes them out.
+    /// For auditors: adds messages within their scope to a collection, or removes them.
     collect_messages, "CollectMessages", CollectMessagesRequest => CollectMessagesResponse;
 }
 
 impl Client {
-    /// For records officers: asks for somebody to get a scope that is good for the review queue alone, which waits for a second person.
+    /// For records officers: requests a scope that covers only the review queue. A second person must approve.
     pub async fn ask_review_scope(&self, request: AskScopeRequest) -> Result<AskScopeResponse, ClientError> {
         self.ask_scope_alone(request, true).await
     }
 
-    /// For records officers: asks for it to be counted how much is said, without names, and for somebody to be told. It waits for a second person.
+    /// For records officers: requests a scope that lets a user see anonymous usage statistics. A second person must
+    /// approve.
     pub async fn ask_figures_scope(&self, request: AskScopeRequest) -> Result<AskScopeResponse, ClientError> {
         self.ask_scope_alone(request, false).await
     }
@@ -106,42 +108,42 @@ impl Client {
 }
 
 reads! {
-    /// A page of cases.
+    /// Returns a page of cases.
     cases, "ListCases", ListCasesRequest => ListCasesResponse;
-    /// A page of scopes.
+    /// Returns a page of scopes.
     scopes, "ListScopes", ListScopesRequest => ListScopesResponse;
-    /// For auditors: a page of rooms in which their scopes show something.
+    /// For auditors: returns a page of the rooms that have content within their scopes.
     scoped_rooms, "ListScopedRooms", ListScopedRoomsRequest => ListScopedRoomsResponse;
-    /// For auditors: a page of a talk.
+    /// For auditors: returns a page of a conversation's entries.
     talk, "ListTalk", ListTalkRequest => ListTalkResponse;
-    /// For auditors: a message with its versions.
+    /// For auditors: returns a message with all its versions.
     versions, "ListVersions", ListVersionsRequest => ListVersionsResponse;
-    /// For auditors: who has confirmed a message since when, and which members have not.
+    /// For auditors: lists the members who have confirmed a message and when, and the members who have not.
     audit_acknowledgements, "AuditAcknowledgements", AuditAcknowledgementsRequest => AuditAcknowledgementsResponse;
-    /// For records officers: a page of what was done with the record.
+    /// For records officers: returns a page of audit events.
     record_deeds, "ListDeeds", ListDeedsRequest => ListDeedsResponse;
-    /// For records officers: a page of holds.
+    /// For records officers: returns a page of legal holds.
     holds, "ListHolds", ListHoldsRequest => ListHoldsResponse;
-    /// A page of rules that say how long contents are kept.
+    /// Returns a page of retention rules.
     retention, "ListRetention", ListRetentionRequest => ListRetentionResponse;
-    /// For reviewers: a page of the review queue.
+    /// For reviewers: returns a page of the review queue.
     reviews, "ListReviews", ListReviewsRequest => ListReviewsResponse;
-    /// For records officers: a page of files that nobody can open.
+    /// For records officers: returns a page of quarantined files, which no user can open.
     quarantine, "ListQuarantine", ListQuarantineRequest => ListQuarantineResponse;
-    /// For records officers and auditors: a page of the times in which shards went on alone in their offices.
+    /// For records officers and auditors: returns a page of the periods in which shards ran in an isolated office.
     cuts, "ListCuts", ListCutsRequest => ListCutsResponse;
-    /// For records officers: a page of who has accepted the notice.
+    /// For records officers: returns a page of the users who have accepted the notice.
     acceptances, "ListAcceptances", ListAcceptancesRequest => ListAcceptancesResponse;
-    /// For auditors: a page of what was said in scope, by words.
+    /// For auditors: searches the messages within their scope for words, and returns a page of results.
     search_record, "SearchRecord", SearchRecordRequest => SearchRecordResponse;
-    /// A page of collections.
+    /// Returns a page of collections.
     collections, "ListCollections", ListCollectionsRequest => ListCollectionsResponse;
-    /// For auditors: a page of a collection.
+    /// For auditors: returns a page of a collection's messages.
     collected, "ListCollected", ListCollectedRequest => ListCollectedResponse;
-    /// For auditors: messages as the record has them.
+    /// For auditors: returns messages as they are stored in the audit log.
     export_messages, "ExportMessages", ExportMessagesRequest => ExportMessagesResponse;
-    /// Hashes of a record's tree, of which proofs are made.
+    /// Returns hashes of an audit log's Merkle tree, from which proofs are built.
     record_hashes, "ListRecordHashes", ListRecordHashesRequest => ListRecordHashesResponse;
-    /// For whoever works on a case: a page of the entries that say who votes and signs.
+    /// For users who work on a case: returns a page of the entries that name the voters who sign checkpoints.
     signers, "ListSigners", ListSignersRequest => ListSignersResponse;
 }

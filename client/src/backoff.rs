@@ -1,27 +1,26 @@
-//! Waiting between attempts: exponential, with full jitter, so that a router's end is no storm on the others.
+//! Exponential backoff with full jitter, so that one router's failure does not cause a reconnect storm on the others.
 
 use std::time::Duration;
 
 use crate::dice;
 
-/// The wait after the first failure, at most.
+/// The maximum delay after the first failure.
 const FIRST: Duration = Duration::from_millis(50);
-/// The longest wait.
 const MOST: Duration = Duration::from_secs(3);
 
-/// How often it failed in a row.
+/// Counts consecutive failures.
 #[derive(Debug, Default)]
 pub(crate) struct Backoff {
     failures: u32,
 }
 
 impl Backoff {
-    /// It worked: the next wait is short again.
+    /// Resets the delay after a success.
     pub(crate) fn reset(&mut self) {
         self.failures = 0;
     }
 
-    /// How long to wait now, counting this failure.
+    /// Counts a failure and returns the delay before the next attempt.
     pub(crate) fn next(&mut self) -> Duration {
         let most = ceiling(self.failures);
         self.failures = self.failures.saturating_add(1);
@@ -29,7 +28,8 @@ impl Backoff {
     }
 }
 
-/// How long to wait before a request's attempt number `attempt` (from 1), at least `least`, half of the rest jittered.
+/// Returns the delay before a request's retry number `attempt` (from 1). The delay is jittered, and at least
+/// `min_delay`.
 pub(crate) fn retry_delay(attempt: u32, least: Duration) -> Duration {
     let most = ceiling(attempt.saturating_sub(1)).min(Duration::from_secs(1)).max(least);
     least.max(most / 2) + (most / 2).mul_f64(dice::random::<f64>())
@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn grows_to_a_bound_and_resets() {
+    fn delay_is_capped_and_resets_after_success() {
         let mut backoff = Backoff::default();
         assert!(backoff.next() <= FIRST);
         for _ in 0..100 {
@@ -55,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn a_retry_waits_at_least_as_long_as_the_server_says() {
+    fn retry_delay_respects_server_minimum() {
         let least = Duration::from_millis(250);
         for attempt in 1..50 {
             let delay = retry_delay(attempt, least);

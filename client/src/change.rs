@@ -58,7 +58,7 @@ impl Change {
         }
     }
 
-    /// About how much memory it takes.
+    /// Returns the approximate memory usage in bytes.
     pub(crate) fn bytes(&self) -> usize {
         let encoded = match self {
             Self::Send(request) => request.encoded_len(),
@@ -69,17 +69,17 @@ impl Change {
         encoded + size_of::<Self>()
     }
 
-    /// The seq of the message that it edits.
+    /// Returns the seq of the message that this change edits.
     pub(crate) fn edits(&self) -> Option<u64> {
         if let Self::Edit(request) = self { Some(request.target_seq) } else { None }
     }
 
-    /// The seq of the message that it deletes.
+    /// Returns the seq of the message that this change deletes.
     pub(crate) fn deletes(&self) -> Option<u64> {
         if let Self::Redact(request) = self { Some(request.target_seq) } else { None }
     }
 
-    /// The same change, for the seq that the message it refers to has now.
+    /// Returns a copy that refers to the target message's current seq, as given by `seq_now`.
     pub(crate) fn retargeted(&self, seq_now: impl Fn(u64) -> u64) -> Self {
         let mut change = self.clone();
         if let Self::Send(SendMessageRequest { thread_seq: target, .. })
@@ -91,7 +91,7 @@ impl Change {
         change
     }
 
-    /// Sends it with its original request id.
+    /// Sends the change with its original request id.
     pub(crate) async fn send(&self, client: &Client) -> Result<Commit, ClientError> {
         let (method, body) = match self {
             Self::Send(request) => (SendMessageRequest::PATH, any::pack(request)),

@@ -1,4 +1,4 @@
-//! How the records stand, against what a program remembers: nobody can be shown another history than before.
+//! Checks the audit logs against checkpoints that a program has stored, so that a rewritten history is detected.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,24 +8,27 @@ use hansard_proto::v1::{GetCheckpointsRequest, GetCheckpointsResponse, KnownChec
 
 use crate::{Client, ClientError};
 
-/// Why a cluster's history is not believed.
+/// The reason why a cluster's history could not be verified.
 #[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum HistoryError {
-    /// The call failed: nothing is known.
+    /// The call failed, so nothing was verified.
     #[error(transparent)]
     Client(#[from] ClientError),
-    /// The history does not go on from what is remembered, or was not signed.
+    /// The history is inconsistent with the stored checkpoints, or is not signed.
     #[error(transparent)]
     Refused(#[from] Refused),
 }
 
-/// Who leads a shard since a moment signs anew within a second: so often an older checkpoint is no sign of anything.
+/// The number of attempts before an older checkpoint counts as an error. A new leader may serve an older checkpoint,
+/// but signs a new one within a second.
 const ROUNDS: u32 = 5;
 
 impl Client {
-    /// Compares how the records stand with what `history` remembers, and remembers it from now on; by how many entries they have grown.
-    /// Keep `history` (it is JSON for serde), and call this now and then: a record that was written anew, cut or left out meanwhile is refused.
+    /// Verifies the cluster's checkpoints against `history`, and updates `history`. Returns the number of new entries.
+    ///
+    /// Persist `history` (it serialises to JSON with serde) and call this periodically. The call fails if an audit log
+    /// was rewritten, truncated or omitted since the last call.
     pub async fn check_history(&self, history: &mut History) -> Result<u64, HistoryError> {
         let mut grown = 0;
         for left in (0..ROUNDS).rev() {
@@ -40,7 +43,7 @@ impl Client {
         Ok(grown)
     }
 
-    /// By how many entries the records have grown, and which is shorter than before, or not there at all.
+    /// Returns the number of new entries, and a refusal if an audit log is shorter than before or missing.
     async fn compare_history(&self, history: &mut History) -> Result<(u64, Option<Refused>), HistoryError> {
         let before: Vec<Checkpoint> = history.checkpoints().collect();
         let known =
@@ -58,7 +61,7 @@ impl Client {
                 Err(refused @ Refused::Older { .. }) => older = Some(refused),
                 Err(error) => return Err(error.into()),
             }
-            // By what was signed: whoever tells a checkpoint could name another shard beside it.
+            // Take the shard from the signed note, because the unsigned field beside it could name a different shard.
             let note = Note::parse(&told.note).map_err(Refused::from)?;
             shown.insert(Checkpoint::parse(&note.text).map_err(Refused::from)?.origin);
         }
@@ -66,9 +69,9 @@ impl Client {
     }
 }
 
-/// A record that is remembered and was not shown: with one that was written anew that would be the easiest way.
+/// Finds a known audit log that the server omitted, which would be the easiest way to hide a rewrite.
 fn left_out(before: &[Checkpoint], shown: &BTreeSet<Origin>) -> Option<Refused> {
-    // Another cluster may be remembered besides, as the one from before a restore: this one has none of its records.
+    // Skip checkpoints of other clusters, such as the cluster before a restore: this cluster does not have their logs.
     let is_here =
         |known: &&Checkpoint| shown.is_empty() || shown.iter().any(|origin| origin.cluster == known.origin.cluster);
     let lacks = before.iter().filter(is_here).find(|known| !shown.contains(&known.origin))?;

@@ -1,4 +1,4 @@
-//! The client: what programs hold.
+//! The [`Client`] handle that programs use.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -30,36 +30,36 @@ use crate::{
 /// A committed message: fsynced on a quorum and applied. In an office, see also [`Client::is_provisional`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct Receipt {
-    /// The id that the intent was sent with.
+    /// The request id with which the message was sent.
     pub request_id: RequestId,
     /// The room's id.
     pub room: String,
     /// The entry's seq in the room.
     pub seq: u64,
-    /// The entry's time in the record.
+    /// The entry's timestamp in the audit log.
     pub time: Option<Timestamp>,
-    /// How often it was sent; more than 1 after a retry.
+    /// The number of times the message was sent. It is greater than 1 after a retry.
     pub attempts: u32,
 }
 
-/// What a client has seen in its life.
+/// Counters that cover a client's lifetime.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Stats {
-    /// Sessions that stood; 1 if there was no reconnect.
+    /// The number of sessions established. It is 1 if the client never reconnected.
     pub sessions: u64,
-    /// Events and gaps that came twice, and were dropped.
+    /// The number of duplicate events and gaps that were dropped.
     pub doubles: u64,
     /// Holes in followed rooms, each reported as [`crate::Item::Hole`].
     pub holes: u64,
-    /// How often a follow paused because its reader was behind.
+    /// The number of times a follow paused because its reader fell behind.
     pub pauses: u64,
-    /// Requests under way now.
+    /// The number of requests currently in flight.
     pub in_flight: usize,
 }
 
 struct Handle {
     core: Arc<Core>,
-    /// The request id that was drawn last, until a request is made: no earlier try can have had it.
+    /// The most recently generated request id, until a request is made. No earlier attempt can have used this id.
     unused: Mutex<Option<RequestId>>,
     deadline: Duration,
     config: Config,
@@ -82,15 +82,15 @@ impl Drop for Handle {
     }
 }
 
-/// A person's session, kept standing. Cheap to clone; ends with its last clone.
+/// A user's session, which reconnects automatically. Cloning is cheap, and dropping the last clone ends the session.
 #[derive(Clone)]
 pub struct Client {
     handle: Arc<Handle>,
-    /// That of the one intent that this handle is for.
+    /// The fixed request id set by [`Client::with_request_id`].
     request: Option<RequestId>,
 }
 
-/// Forgets a request whose caller went away.
+/// Removes a pending request when its caller's future is dropped.
 struct Wanted<'a> {
     core: &'a Core,
     key: Key,
@@ -103,7 +103,7 @@ impl Drop for Wanted<'_> {
 }
 
 impl Client {
-    /// Opens a session at one of the routers. Fails when the token does not do, or when none of them answers within
+    /// Opens a session at one of the routers. Fails if the token is rejected, or if no router responds within
     /// `config.connect_deadline`.
     pub async fn connect(config: Config) -> Result<Self, ClientError> {
         let core = Core::new(&config);
@@ -111,7 +111,7 @@ impl Client {
         let last_error = Arc::new(Mutex::new("no router responded".to_owned()));
         let deadline = config.connect_deadline;
         let client = Self { handle: Handle::new(&core, &config), request: None };
-        // The task has a handle of its own, so that the session still ends with the program's last clone.
+        // The task has its own handle, so that the session still ends when the program drops its last clone.
         let keeper = Self { handle: Handle::new(&core, &config), request: None };
         tokio::spawn(async move {
             tokio::select! {
@@ -131,29 +131,30 @@ impl Client {
         }
     }
 
-    /// The id of the person whose session this is.
+    /// Returns the id of the session's user.
     pub fn person(&self) -> String {
         self.core().person()
     }
 
-    /// Says something. Repeats it with one request id until its outcome is known or `config.deadline` passes.
+    /// Sends a message. Retries with the same request id until the outcome is known or `config.deadline` passes.
     pub async fn send(&self, room: &str, text: impl Into<String>) -> Result<Receipt, ClientError> {
         let deadline = Instant::now() + self.handle.deadline;
         self.send_with(room, text, self.request_id(), deadline).await
     }
 
-    /// This client for one intent, which may have been begun before: whatever is sent or changed with it has this request id. Another
-    /// intent with the same id is refused.
+    /// Returns a client that uses `id` for every send and change, for example to retry a request from an earlier run.
+    ///
+    /// Use it for one request only: a different request with the same id is refused.
     pub fn with_request_id(&self, id: RequestId) -> Self {
         Self { handle: self.handle.clone(), request: Some(id) }
     }
 
-    /// What the next intent is sent with.
+    /// Returns the id for the next request.
     pub(crate) fn request_id(&self) -> RequestId {
         self.request.unwrap_or_else(|| self.fresh_request_id())
     }
 
-    /// An id for the next request that is known to have had no earlier try.
+    /// Generates an id for the next request, and remembers that no earlier attempt has used it.
     pub(crate) fn fresh_request_id(&self) -> RequestId {
         *self.unused().insert(RequestId::fresh())
     }
@@ -162,7 +163,8 @@ impl Client {
         self.handle.unused.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Says something with a given id, which must be new, or that of the same message sent before; until a deadline.
+    /// Sends a message with an explicit request id and deadline. The id must be new, or belong to an earlier attempt to
+    /// send the same message.
     pub async fn send_with(
         &self,
         room: &str,
@@ -173,7 +175,7 @@ impl Client {
         self.send_frame(id, hot::send(&id.bytes(), room, &text.into()).into(), deadline).await
     }
 
-    /// Says something with whom it mentions and what it replies to, as [`Client::send`] does.
+    /// Like [`Client::send`], but sends a [`Draft`], which can have mentions, files and a thread.
     pub async fn send_draft(&self, room: &str, draft: &Draft) -> Result<Receipt, ClientError> {
         let (id, deadline) = (self.request_id(), Instant::now() + self.handle.deadline);
         if draft.files.is_empty() {
@@ -200,8 +202,10 @@ impl Client {
         }
     }
 
-    /// Any unary call, by its gRPC path such as `hansard.v1.RoomService/CreateRoom`. `request_id` is the one in the request,
-    /// if it has one; the same request is sent again while its outcome is unknown, until `config.deadline` passes.
+    /// Makes a unary call by its gRPC path, such as `hansard.v1.RoomService/CreateRoom`.
+    ///
+    /// `request_id` is the id in the request, if it has one. The request is retried while its outcome is unknown, until
+    /// `config.deadline` passes.
     pub async fn call<Request, Response>(
         &self,
         method: &str,
@@ -231,7 +235,7 @@ impl Client {
         let request_id = request_id.map(str::to_owned);
         let submit = |core: &Core| core.submit_call(request_id.clone(), frame, deadline);
         let answer = match self.settle(&self.core().calls, deadline, submit).await {
-            // An office that is alone can't know what came of the caller's earlier tries.
+            // An isolated office cannot know the outcome of the caller's earlier attempts.
             Err(ClientError::Refused(detail)) if detail.reason == hansard_proto::reason::OFFICE_ALONE && !is_new => {
                 Err(ClientError::Unknown { detail, request_id })
             }
@@ -250,7 +254,7 @@ impl Client {
         }
     }
 
-    /// Waits for a place among the requests under way, makes the request, and waits for its outcome.
+    /// Waits for a free in-flight slot, submits the request, and waits for its outcome.
     async fn settle(
         &self,
         slots: &Semaphore,
@@ -271,7 +275,7 @@ impl Client {
         let wanted = Wanted { core, key };
         match answer.await {
             Ok(outcome) => {
-                // Settled requests are gone from the core already.
+                // The core has already removed a settled request.
                 std::mem::forget(wanted);
                 outcome
             }
@@ -279,7 +283,7 @@ impl Client {
         }
     }
 
-    /// Follows a room. A client follows a room once at a time.
+    /// Follows a room. A client can have only one follow per room at a time.
     pub fn follow(&self, room: &str, start: Start) -> Result<Follow, ClientError> {
         let room =
             id::canonical(room).ok_or_else(|| ClientError::Invalid(format!("{room:?} is not a valid room id")))?;
@@ -288,28 +292,28 @@ impl Client {
         Ok(Follow { core, room, id, items, shared, buffer })
     }
 
-    /// Tells a room that the person is typing. Not kept; dropped when no session stands.
+    /// Notifies a room that the user is typing. The signal is not stored, and is dropped while disconnected.
     pub fn typing(&self, room: &str) {
         self.core().send_soft(connect_request::Frame::Typing(SetTyping { room: room.to_owned() }));
     }
 
-    /// Tells others whether the person can be reached. Not kept; dropped when no session stands.
+    /// Publishes the user's presence. The signal is not stored, and is dropped while disconnected.
     pub fn presence(&self, presence: SetPresence) {
         self.core().send_soft(connect_request::Frame::Presence(presence));
     }
 
-    /// Typing, presence and read-mark frames from now on. A listener that is behind loses the oldest.
+    /// Subscribes to typing, presence and read-mark frames. A receiver that falls behind loses the oldest frames.
     pub fn signals(&self) -> broadcast::Receiver<connect_response::Frame> {
         self.core().signals.subscribe()
     }
 
-    /// What this client has seen.
+    /// Returns the client's counters.
     pub fn stats(&self) -> Stats {
         let (sessions, counts, in_flight) = self.core().stats();
         Stats { sessions, doubles: counts.doubles, holes: counts.holes, pauses: counts.pauses, in_flight }
     }
 
-    /// Why the client ended, such as by its token's end; `None` while it lives.
+    /// Returns the reason why the client ended, such as an expired token, or `None` if it is still running.
     pub fn ended(&self) -> Option<ClientError> {
         self.core().ended()
     }

@@ -1,4 +1,4 @@
-//! Calls about the cluster. All but the status ask for the role "operator".
+//! Cluster administration calls. All except the status call require the operator role.
 
 use hansard_proto::v1::{
     Act, DecommissionNodeRequest, DecommissionNodeResponse, GetClusterStatusRequest, GetClusterStatusResponse,
@@ -13,12 +13,12 @@ use hansard_proto::v1::{
 use crate::{Client, ClientError, rooms::required};
 
 impl Client {
-    /// Nodes, shards, and who leads what.
+    /// Returns the cluster's nodes, shards and leaders.
     pub async fn cluster_status(&self) -> Result<GetClusterStatusResponse, ClientError> {
         self.call("hansard.v1.ClusterService/GetClusterStatus", &GetClusterStatusRequest {}, None).await
     }
 
-    /// What each shard takes, and how it grows.
+    /// Returns each shard's size and growth rate.
     pub async fn measure_cluster(&self) -> Result<MeasureClusterResponse, ClientError> {
         self.call("hansard.v1.ClusterService/MeasureCluster", &MeasureClusterRequest {}, None).await
     }
@@ -29,13 +29,13 @@ impl Client {
         self.call("hansard.v1.ClusterService/JoinNode", &request, Some(&request.request_id)).await
     }
 
-    /// Moves every replica off a node, then removes it for good. Returns when the intent is recorded.
+    /// Moves every replica off a node, then removes the node permanently. Returns as soon as the request is recorded.
     pub async fn decommission_node(&self, node: u64) -> Result<DecommissionNodeResponse, ClientError> {
         let request = DecommissionNodeRequest { request_id: self.request_id().to_string(), node };
         self.call("hansard.v1.ClusterService/DecommissionNode", &request, Some(&request.request_id)).await
     }
 
-    /// Asks a shard's leader to hand over; the shard stays with the new one until it is rebalanced.
+    /// Transfers a shard's leadership to `to_node`, where it stays until the shard is rebalanced.
     pub async fn transfer_leader(&self, shard: &str, to_node: u64) -> Result<TransferLeaderResponse, ClientError> {
         let request =
             TransferLeaderRequest { request_id: self.request_id().to_string(), shard: shard.to_owned(), to_node };
@@ -58,13 +58,13 @@ impl Client {
         self.call("hansard.v1.ClusterService/MoveReplica", &request, Some(&request.request_id)).await
     }
 
-    /// Has the cluster place a shard by itself again, after [`Client::transfer_leader`] and [`Client::move_replica`].
+    /// Restores automatic placement of a shard after [`Client::transfer_leader`] or [`Client::move_replica`].
     pub async fn rebalance_shard(&self, shard: &str) -> Result<RebalanceShardResponse, ClientError> {
         let request = RebalanceShardRequest { request_id: self.request_id().to_string(), shard: shard.to_owned() };
         self.call("hansard.v1.ClusterService/RebalanceShard", &request, Some(&request.request_id)).await
     }
 
-    /// Asks for an office to be set, with all that it says. Another operator says yes by [`Client::confirm_act`].
+    /// Requests that all of an office's settings be set. A second operator approves with [`Client::confirm_act`].
     pub async fn set_office(&self, office: Office) -> Result<SetOfficeResponse, ClientError> {
         self.set_office_with(office, None).await
     }
@@ -79,15 +79,16 @@ impl Client {
         self.call("hansard.v1.ClusterService/SetOffice", &request, Some(&request.request_id)).await
     }
 
-    /// The offices that have not received recent changes to accounts, tokens and policy. Call it after taking access away.
+    /// Returns the offices that have not received recent changes to accounts, tokens and policy. Call it after revoking
+    /// access.
     pub async fn unreached_offices(&self) -> Result<Vec<UnreachedOffice>, ClientError> {
         let response: ListUnreachedOfficesResponse =
             self.call("hansard.v1.ClusterService/ListUnreachedOffices", &ListUnreachedOfficesRequest {}, None).await?;
         Ok(response.offices)
     }
 
-    /// For operators: asks that the shards of an office that is lost go on from their copies outside; with `gone`,
-    /// without waiting for its lease. It waits for a second operator.
+    /// For operators: requests a forced failover of a destroyed office's shards to their off-site replicas. With
+    /// `gone`, the failover does not wait for the office's lease to expire. A second operator must approve.
     pub async fn ask_to_rescue(&self, office: &str, gone: bool) -> Result<Act, ClientError> {
         let rescue = Some(Rescue { office: office.to_owned(), gone });
         let request = RescueOfficeRequest { request_id: self.request_id().to_string(), rescue };
@@ -96,15 +97,15 @@ impl Client {
         required(response.act, "act")
     }
 
-    /// Raises the cluster's feature level to the newest that all nodes can serve: earlier releases cannot serve its
-    /// data from then on.
+    /// Raises the cluster's feature level to the highest that all nodes support. Earlier releases can then no longer
+    /// serve its data.
     pub async fn upgrade_cluster(&self) -> Result<UpgradeClusterResponse, ClientError> {
         let request = UpgradeClusterRequest { request_id: self.request_id().to_string() };
         self.call("hansard.v1.ClusterService/UpgradeCluster", &request, Some(&request.request_id)).await
     }
 
-    /// Ends a token, or all tokens of a person issued until now, the whole of this second included.
-    /// If a second operator must approve, it fails with `SECOND_PERSON`, and the `act` metadata names the request.
+    /// Revokes one token, or all of a user's tokens issued up to the end of the current second. If a second operator
+    /// must approve, the call fails with `SECOND_PERSON`, and the `act` metadata names the approval request.
     pub async fn revoke(&self, target: Target) -> Result<RevokeTokenResponse, ClientError> {
         let request = RevokeTokenRequest { request_id: self.request_id().to_string(), target: Some(target) };
         self.call("hansard.v1.ClusterService/RevokeToken", &request, Some(&request.request_id)).await

@@ -1,18 +1,18 @@
-//! How a client is set up.
+//! Client configuration.
 
 use std::{fmt, future::Future, io, pin::Pin, sync::Arc, time::Duration};
 
 use tokio::io::{AsyncRead, AsyncWrite};
 
-/// What a token provider returns: a token, or why there is none.
+/// The future that a token provider returns. It yields a token or an error message.
 pub type TokenFuture = Pin<Box<dyn Future<Output = Result<String, String>> + Send>>;
 
-/// Where tokens come from.
+/// The source of a client's tokens.
 #[derive(Clone)]
 pub enum Token {
-    /// One token; when it ends, so does the client.
+    /// A single token. The client ends when the token expires or is revoked.
     Fixed(String),
-    /// Asked for a token before every session; asked again when a session ends because its token did.
+    /// A function that is called for a token before every session, including after a token has expired.
     Provider(Arc<dyn Fn() -> TokenFuture + Send + Sync>),
 }
 
@@ -36,10 +36,10 @@ pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Io for T {}
 
-/// What a connector returns: a stream, or why there is none.
+/// The future that a [`Connector`] returns.
 pub type IoFuture = Pin<Box<dyn Future<Output = io::Result<Box<dyn Io>>> + Send>>;
 
-/// Opens streams to routers, given `host:port`, in the place of TCP; such as through a simulated network.
+/// Opens a stream to a router's `host:port` instead of TCP, for example through a simulated network.
 #[derive(Clone)]
 pub struct Connector(pub Arc<dyn Fn(String) -> IoFuture + Send + Sync>);
 
@@ -49,38 +49,40 @@ impl fmt::Debug for Connector {
     }
 }
 
-/// Everything a client needs to know. [`Config::new`] fills in what rarely changes.
+/// A client's configuration. [`Config::new`] provides the defaults.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Routers, `http://host:port` or `https://host:port`; at least one. Their alternates are learned from them.
+    /// At least one router, as `http://host:port` or `https://host:port`. The client learns of further routers from
+    /// these.
     pub routers: Vec<String>,
-    /// Who the client is.
+    /// The token that authenticates the client.
     pub token: Token,
     /// The client's name and version, at most 128 bytes.
     pub agent: String,
-    /// A PEM bundle of authorities to trust for `https://`, in the place of those that the machine trusts.
+    /// A PEM bundle of certificate authorities to trust for `https://`, instead of the system's.
     pub ca_pem: Option<Vec<u8>>,
-    /// What opens streams to `http://` routers; `None`: TCP.
+    /// A custom transport to `http://` routers. `None` means TCP.
     pub connector: Option<Connector>,
-    /// How long [`crate::Client::connect`] tries.
+    /// How long [`crate::Client::connect`] keeps trying.
     pub connect_deadline: Duration,
-    /// How long it tries while nobody listens at any of the addresses, or nobody whose certificate is trusted: a misspelt one is told sooner than a router that is away for a
-    /// moment. `None`: as long as `connect_deadline`.
+    /// How long to keep trying while no address has a listener with a trusted certificate. A short value reports a
+    /// misspelt address quickly. `None` means `connect_deadline`.
     pub absent_deadline: Option<Duration>,
-    /// How long a request is repeated while its outcome is unknown.
+    /// How long a request is retried while its outcome is unknown.
     pub deadline: Duration,
-    /// How many sends may be under way; more wait. Routers take 256 a session.
+    /// The maximum number of sends in flight; further sends wait. Routers accept 256 per session.
     pub max_sends: usize,
-    /// How many calls may be under way; more wait. Routers take 64 a session.
+    /// The maximum number of calls in flight; further calls wait. Routers accept 64 per session.
     pub max_calls: usize,
-    /// How many items wait in each follow. When they are not taken, the follow alone pauses and resumes later.
+    /// The number of items that each follow buffers. When its buffer is full, only that follow pauses, and it resumes
+    /// later.
     pub follow_buffer: usize,
-    /// How many rooms may be followed at once.
+    /// The maximum number of rooms that can be followed at once.
     pub max_follows: usize,
 }
 
 impl Config {
-    /// A configuration with the usual bounds.
+    /// Creates a configuration with the default limits.
     pub fn new(routers: impl IntoIterator<Item = impl Into<String>>, token: impl Into<String>) -> Self {
         Self {
             routers: routers.into_iter().map(Into::into).collect(),

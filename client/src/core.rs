@@ -28,9 +28,9 @@ use crate::{
     requests::{Answer, Key, Outcome, Requests},
 };
 
-/// How many frames without an answer (typing, presence) may wait; more are dropped, since they are worth little later.
+/// The maximum outbox length at which typing and presence frames are still queued. They are of little use if late.
 const SOFT_FRAMES: usize = 256;
-/// How many soft events wait for a slow listener before the oldest are dropped.
+/// The number of signals buffered for a slow receiver before the oldest are dropped.
 const SIGNALS: usize = 256;
 
 enum Out {
@@ -43,25 +43,25 @@ enum Retry {
     Follow(String),
 }
 
-/// What a frame asks of the driver.
+/// An action that a received frame requires from the driver.
 #[derive(Debug)]
 pub(crate) enum Control {
-    /// Reconnect as the server says.
+    /// The server asked the client to reconnect.
     Reconnect(Reconnect),
-    /// The frame broke the protocol.
+    /// The frame violated the protocol.
     Broken(&'static str),
 }
 
 #[derive(Default)]
 struct State {
-    /// Which session the outgoing stream may serve.
+    /// The current session's number. The outgoing streams of older sessions end.
     generation: u64,
     online: bool,
-    /// Whether the driver looks out for a silent router more often than by pings.
+    /// Whether the driver checks for an unresponsive router more often than the regular pings do.
     watched: bool,
     ended: Option<ClientError>,
     person: String,
-    /// Bounded by requests under way, follows, and [`SOFT_FRAMES`].
+    /// Bounded by the number of requests in flight, the number of follows, and [`SOFT_FRAMES`].
     outbox: VecDeque<Out>,
     waker: Option<Waker>,
     requests: Requests,
@@ -72,16 +72,15 @@ struct State {
     sessions: u64,
 }
 
-/// See the module.
 pub(crate) struct Core {
     state: Mutex<State>,
-    /// Bounds the sends under way.
+    /// Limits the sends in flight.
     pub(crate) sends: Semaphore,
-    /// Bounds the calls under way.
+    /// Limits the calls in flight.
     pub(crate) calls: Semaphore,
     /// Wakes the driver when the client is closed, and when it should watch the session closely.
     pub(crate) attention: Notify,
-    /// Wakes the keeper of deadlines when the client is closed, and when one is due sooner than it knows.
+    /// Wakes [`Self::keep_deadlines`] when the client is closed, or when a new request has an earlier deadline.
     deadlines: Notify,
     pub(crate) signals: broadcast::Sender<connect_response::Frame>,
     /// The nonce of the newest pong.
@@ -111,7 +110,7 @@ impl Core {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Makes a request. It is sent now, or when the next session stands.
+    /// Submits a request. It is sent now, or as soon as a session is established.
     pub(crate) fn submit(
         &self,
         id: RequestId,
@@ -123,7 +122,7 @@ impl Core {
         self.ask(state, Key::Frame(id), frame, None, deadline)
     }
 
-    /// Makes a call. `frame` gets the call's number.
+    /// Submits a call. `frame` builds the frame from the call's number.
     pub(crate) fn submit_call(
         &self,
         request_id: Option<String>,
@@ -157,7 +156,7 @@ impl Core {
         Ok((key, answer))
     }
 
-    /// Gives up requests whose deadlines pass, until the client ends.
+    /// Fails requests as their deadlines pass, until the client ends.
     pub(crate) async fn keep_deadlines(&self) {
         loop {
             let due = {
@@ -184,7 +183,7 @@ impl Core {
         self.lock().requests.forget(key);
     }
 
-    /// Sends a frame that has no answer, if a session stands and is not behind.
+    /// Sends a frame that has no response. Drops the frame if the client is offline or the outbox is full.
     pub(crate) fn send_soft(&self, frame: connect_request::Frame) {
         let mut state = self.lock();
         if state.outbox.len() < SOFT_FRAMES {
@@ -220,7 +219,7 @@ impl Core {
         state.send_frame(frame);
     }
 
-    /// Ends the client for good, once; the first cause stays.
+    /// Ends the client permanently. If called again, keeps the first cause.
     pub(crate) fn end(&self, cause: ClientError) {
         let mut state = self.lock();
         if state.ended.is_none() {
@@ -236,7 +235,7 @@ impl Core {
         self.deadlines.notify_one();
     }
 
-    /// A request waits for an answer: a router that falls silent now must be found out soon.
+    /// Makes the driver watch the session closely, so that a pending request does not wait long for a dead router.
     fn watch(&self, state: &mut State) {
         if !state.watched {
             state.watched = true;
@@ -244,7 +243,7 @@ impl Core {
         }
     }
 
-    /// Whether requests wait for answers, which is why the session is watched closely. If not, it no longer is.
+    /// Returns whether any request is pending, and stops the close watch on the session if none is.
     pub(crate) fn still_watched(&self) -> bool {
         let mut state = self.lock();
         state.watched = state.requests.len() > 0;
@@ -258,23 +257,23 @@ impl Core {
         }
     }
 
-    /// Why the client ended, if it has.
+    /// Returns the reason why the client ended, if it has.
     pub(crate) fn ended(&self) -> Option<ClientError> {
         self.lock().ended.clone()
     }
 
-    /// The person's id, once a session has stood.
+    /// Returns the user's id, which is empty until the first session is established.
     pub(crate) fn person(&self) -> String {
         self.lock().person.clone()
     }
 
-    /// Sessions that stood, follow counts, requests under way.
+    /// Returns the number of sessions established, the follow counters, and the number of requests in flight.
     pub(crate) fn stats(&self) -> (u64, Counts, usize) {
         let state = self.lock();
         (state.sessions, state.follows.counts, state.requests.len())
     }
 
-    /// Begins a session: its number and the cursors for its hello.
+    /// Begins a session. Returns its generation and the cursors for its hello frame.
     pub(crate) fn begin(&self) -> (u64, Vec<Cursor>) {
         let mut state = self.lock();
         state.next_generation();
@@ -282,7 +281,7 @@ impl Core {
         (state.generation, cursors)
     }
 
-    /// The session stands: everything under way is sent again, in its order.
+    /// Marks the session as established, and resends all pending requests in their original order.
     pub(crate) fn welcome(&self, welcome: &Welcome) {
         let mut state = self.lock();
         state.online = true;
@@ -298,19 +297,19 @@ impl Core {
         state.wake();
     }
 
-    /// The session is gone.
+    /// Marks the session as lost.
     pub(crate) fn offline(&self) {
         self.lock().next_generation();
     }
 
-    /// When the next retry is due, and whether the session is watched closely.
+    /// Returns when the next retry is due, and whether the session is watched closely.
     pub(crate) fn timers(&self) -> (Option<Instant>, bool) {
         let state = self.lock();
         let retry = state.retries.first_key_value().map(|((at, _), _)| *at);
         (retry, state.watched)
     }
 
-    /// Sends again what is due.
+    /// Resends the requests and follows whose retry time has come.
     pub(crate) fn retry_due(&self, now: Instant) {
         let mut state = self.lock();
         while let Some(first) = state.retries.first_entry() {
@@ -327,7 +326,7 @@ impl Core {
         }
     }
 
-    /// The next frame for the session of this number; ends when the session is over.
+    /// Polls for the next outgoing frame of session `generation`. Yields `None` when that session is over.
     pub(crate) fn poll_outgoing(&self, generation: u64, cx: &mut Context<'_>) -> Poll<Option<Bytes>> {
         let mut state = self.lock();
         if state.generation != generation {
@@ -348,7 +347,7 @@ impl Core {
         Poll::Pending
     }
 
-    /// Takes an ack of the server's.
+    /// Handles an ack from the server.
     pub(crate) fn acked(&self, ack: &AckFrame<'_>) {
         let AckFrame { request, room, seq, time } = *ack;
         let key = Key::Frame(RequestId::of_bytes(request.as_bytes()));
@@ -356,7 +355,7 @@ impl Core {
         self.lock().requests.settle(key, answer);
     }
 
-    /// Takes a frame of the server's.
+    /// Handles a frame from the server.
     pub(crate) fn receive(&self, frame: connect_response::Frame) -> Option<Control> {
         use connect_response::Frame;
         let mut state = self.lock();
@@ -388,7 +387,7 @@ impl Core {
             Frame::Pong(pong) => self.pongs.send_modify(|nonce| *nonce = pong.nonce),
             signal @ (Frame::Typing(_) | Frame::Presence(_) | Frame::ReadMark(_) | Frame::OwnChange(_)) => {
                 drop(state);
-                // Nobody listening is fine.
+                // It is fine if there is no receiver.
                 let _ = self.signals.send(signal);
             }
         }

@@ -22,39 +22,40 @@ use crate::{ClientError, Config, Connector, Io, core::Core, outgoing::Outgoing};
 
 /// The session's path.
 pub(crate) const CONNECT: PathAndQuery = PathAndQuery::from_static("/hansard.v1.SessionService/Connect");
-/// How long a TCP connection may take.
+/// The timeout for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long the TLS handshake may take besides. Routers under a rush let it wait for its turn; one whose machine has died never answers.
+/// The additional timeout for the TLS handshake. An overloaded router queues handshakes, and a dead machine never
+/// responds.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
-/// What rustls says of a certificate that does not do.
+/// The text of rustls's error for an untrusted certificate.
 const DISTRUST: &str = "invalid peer certificate";
-/// How long hello and welcome may take; the router may have to ask its cluster who the person is.
+/// The timeout from hello to welcome. The router may have to look up the user in the cluster.
 const WELCOME_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A session that stands.
+/// An established session.
 pub(crate) struct Session {
     pub(crate) welcome: Welcome,
-    /// Each the bytes of a `ConnectResponse`.
+    /// The incoming frames, each an encoded `ConnectResponse`.
     pub(crate) frames: Streaming<Bytes>,
 }
 
-/// Why no session stands.
+/// The reason why a session could not be opened.
 pub(crate) enum DialError {
-    /// Another router, or the same one later, may do.
+    /// A transient failure: another router, or a later attempt, may succeed.
     Lost(String),
-    /// The router has no room now, and says for how long to stay away.
+    /// The router is overloaded, and specifies how long to wait.
     Busy(String, Duration),
-    /// The router's office is cut off, and can't let this person in before the line is back.
+    /// The router's office is isolated, and cannot admit this user until the WAN link is restored.
     OfficeAlone(Status),
-    /// Nobody listens there, or nobody who can be trusted.
+    /// The address has no listener, or its certificate is not trusted.
     Absent(String),
-    /// The token does not do.
+    /// The token was rejected.
     Unauthenticated(Status),
-    /// Trying again can't help.
+    /// Retrying cannot help.
     Fatal(ClientError),
 }
 
-/// The router that was dialled last. Its endpoint has the tickets by which TLS resumes, which no other router takes.
+/// The most recently dialled router. Its endpoint holds the TLS session tickets, which only that router accepts.
 #[derive(Default)]
 pub(crate) struct LastRouter(Option<(String, Endpoint)>);
 
@@ -65,7 +66,8 @@ impl LastRouter {
             _ => endpoint(config, address)?,
         };
         let connected = connect_to(&endpoint, config, address).await;
-        // A router that was away knows no tickets, and one that is distrusted may need the machine's roots read anew.
+        // A router that was down has lost its tickets, and an untrusted one may need the system's root certificates
+        // reloaded.
         if !matches!(connected, Err(DialError::Absent(_))) {
             self.0 = Some((address.to_owned(), endpoint));
         }
@@ -102,7 +104,7 @@ pub(crate) async fn connect(config: &Config, address: &str) -> Result<Channel, D
     connect_with(config, address, |endpoint| endpoint).await
 }
 
-/// Connects to a router, with other settings of HTTP/2 than the usual ones.
+/// Connects to a router, letting `tune` override the HTTP/2 settings.
 pub(crate) async fn connect_with(
     config: &Config,
     address: &str,
@@ -118,7 +120,7 @@ async fn connect_to(endpoint: &Endpoint, config: &Config, address: &str) -> Resu
             None => endpoint.connect().await,
         }
     };
-    // The endpoint's own timeout ends with the TCP connection.
+    // The endpoint's own timeout covers only the TCP connection.
     let connected = tokio::time::timeout(CONNECT_TIMEOUT + HANDSHAKE_TIMEOUT, connecting).await;
     let late = |_| DialError::Lost(format!("{address}: the TLS handshake timed out after {HANDSHAKE_TIMEOUT:?}"));
     connected.map_err(late)?.map_err(|error| {
@@ -133,7 +135,7 @@ async fn connect_to(endpoint: &Endpoint, config: &Config, address: &str) -> Resu
     })
 }
 
-/// The connector as tonic wants it.
+/// Adapts the connector to the service type that tonic expects.
 fn service(
     connector: &Connector,
 ) -> impl Service<Uri, Response = TokioIo<Box<dyn Io>>, Error = io::Error, Future: Send> + Send + use<> {
@@ -183,8 +185,8 @@ fn ended(error: &tonic::Status) -> DialError {
     refused(status::from_tonic(error))
 }
 
-/// Only a router's own answer can be final, which has an `ErrorInfo` of ours. gRPC makes codes of a proxy's HTTP errors too, such as of
-/// 403 and 404 while it is being configured: those speak of the proxy, and of now.
+/// Classifies a status. Only a router's own status, which carries Hansard's `ErrorInfo`, can be fatal. gRPC also maps a
+/// proxy's HTTP errors to codes, such as 403 and 404 during reconfiguration, but those are transient.
 fn refused(status: Status) -> DialError {
     match status::code_of(&status) {
         code if !is_ours(&status) => {
@@ -202,18 +204,18 @@ fn refused(status: Status) -> DialError {
     }
 }
 
-/// Whether a router said so, and nobody on the way.
+/// Returns whether the status comes from a router rather than from a proxy.
 pub(crate) fn is_ours(status: &Status) -> bool {
     status::info_of(status).is_some()
 }
 
-/// Whether a connection failed because nobody listens at the address, or there is no such address.
+/// Returns whether a connection failed because the address has no listener, is unreachable or does not resolve.
 fn is_absence(error: &(dyn std::error::Error + 'static)) -> bool {
     use io::ErrorKind::{ConnectionRefused, HostUnreachable, NetworkUnreachable};
     let mut next = Some(error);
     while let Some(error) = next {
         let kind = error.downcast_ref::<io::Error>().map(io::Error::kind);
-        // hyper tells a name that cannot be resolved by its text alone.
+        // hyper reports a DNS failure only in the error's text.
         if matches!(kind, Some(ConnectionRefused | HostUnreachable | NetworkUnreachable))
             || error.to_string() == "dns error"
         {
@@ -224,7 +226,7 @@ fn is_absence(error: &(dyn std::error::Error + 'static)) -> bool {
     false
 }
 
-/// An error with its causes, since the outermost says only "transport error".
+/// Formats an error with its causes, because the outermost error says only "transport error".
 pub(crate) fn causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();
@@ -248,7 +250,7 @@ mod tests {
     #[tokio::test]
     async fn tls_resumes_at_the_same_router() {
         let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-        // In TLS 1.2 a client has all that it needs to resume when its handshake ends, so nothing has to be waited for.
+        // In TLS 1.2 the client can resume as soon as the handshake ends, so the test need not wait for a ticket.
         let server = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
         let server = server.with_protocol_versions(&[&TLS12]).unwrap().with_no_client_auth();
         let key = made.signing_key.serialize_der().try_into().unwrap();

@@ -12,7 +12,6 @@ thread_local! {
     static RNG: RefCell<StdRng> = RefCell::new(StdRng::from_os_rng());
 }
 
-/// A random value.
 pub(crate) fn random<T>() -> T
 where
     StandardUniform: Distribution<T>,
@@ -20,7 +19,7 @@ where
     RNG.with_borrow_mut(|rng| rng.random())
 }
 
-/// A random index below `len`, which is not 0.
+/// Returns a random index below `len`, which must not be 0.
 pub(crate) fn index(len: usize) -> usize {
     RNG.with_borrow_mut(|rng| (0..len).sample_single(rng).unwrap_or_default())
 }

@@ -1,4 +1,4 @@
-//! Calls about the directory of people, their faces, and the groups and emoji that they make themselves.
+//! Calls for the user directory, avatars, custom groups and custom emoji.
 
 use hansard_proto::v1::{
     AddEmojiRequest, AddEmojiResponse, ChangeCustomGroupMembersRequest, ChangeCustomGroupMembersResponse,
@@ -12,7 +12,8 @@ use hansard_proto::v1::{
 use crate::{Client, ClientError, rooms::required};
 
 impl Client {
-    /// A page of the active people by name, whose name, title, office or department has words that begin as in `query`.
+    /// Returns a page of active users, sorted by name. The words of `query` match word prefixes of the name, title,
+    /// office or department.
     pub async fn directory(
         &self,
         query: &str,
@@ -23,7 +24,7 @@ impl Client {
         self.call("hansard.v1.PersonService/ListDirectory", &request, None).await
     }
 
-    /// Sets this person's picture: PNG, JPEG, GIF or WebP, in a request of at most 64 KiB.
+    /// Sets the current user's avatar: PNG, JPEG, GIF or WebP, in a request of at most 64 KiB.
     pub async fn set_face(&self, picture: Vec<u8>) -> Result<Person, ClientError> {
         let request = SetFaceRequest { request_id: self.request_id().to_string(), picture: picture.into() };
         let response: SetFaceResponse =
@@ -31,7 +32,7 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// Removes this person's picture if `person` is empty; an operator removes anybody's.
+    /// Removes an avatar. An empty `person` means the current user. Operators can remove any user's avatar.
     pub async fn remove_face(&self, person: &str) -> Result<Person, ClientError> {
         let request = RemoveFaceRequest { request_id: self.request_id().to_string(), person: person.to_owned() };
         let response: RemoveFaceResponse =
@@ -39,14 +40,14 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// The pictures of people and of custom emoji, at most 50. Those that this person may not see are left out.
+    /// Returns up to 50 avatars and custom emoji pictures. Pictures that the current user may not see are omitted.
     pub async fn pictures(&self, people: &[String], emoji: &[String]) -> Result<Vec<Picture>, ClientError> {
         let request = GetPicturesRequest { people: people.to_vec(), emoji: emoji.to_vec() };
         let response: GetPicturesResponse = self.call("hansard.v1.PersonService/GetPictures", &request, None).await?;
         Ok(response.pictures)
     }
 
-    /// Makes a group for mentions, and returns its id. This person is a member only if named.
+    /// Creates a group for mentions, and returns its id. The current user is a member only if listed in `members`.
     pub async fn create_custom_group(&self, name: &str, members: &[String]) -> Result<String, ClientError> {
         let request = CreateCustomGroupRequest {
             request_id: self.request_id().to_string(),
@@ -58,7 +59,7 @@ impl Client {
         Ok(response.group)
     }
 
-    /// For its creator and operators: gives a custom group another name.
+    /// For its creator and operators: renames a custom group.
     pub async fn rename_custom_group(&self, group: &str, name: &str) -> Result<(), ClientError> {
         let request = RenameCustomGroupRequest {
             request_id: self.request_id().to_string(),
@@ -83,7 +84,7 @@ impl Client {
         Ok(())
     }
 
-    /// For its creator and operators: ends a custom group.
+    /// For its creator and operators: deletes a custom group.
     pub async fn end_custom_group(&self, group: &str) -> Result<(), ClientError> {
         let request = EndCustomGroupRequest { request_id: self.request_id().to_string(), group: group.to_owned() };
         let _: EndCustomGroupResponse =
@@ -91,7 +92,7 @@ impl Client {
         Ok(())
     }
 
-    /// A page of the custom groups that `member` is in, or of all if that is empty.
+    /// Returns a page of the custom groups that `member` belongs to, or of all custom groups if `member` is empty.
     pub async fn custom_groups(
         &self,
         member: &str,
@@ -103,7 +104,8 @@ impl Client {
         self.call("hansard.v1.PersonService/ListCustomGroups", &request, None).await
     }
 
-    /// Adds a custom emoji, which texts and reactions name as `:name:`. The picture is as of [`Client::set_face`].
+    /// Adds a custom emoji, written `:name:` in messages and reactions. The picture has the same limits as in
+    /// [`Client::set_face`].
     pub async fn add_emoji(&self, name: &str, picture: Vec<u8>) -> Result<(), ClientError> {
         let request = AddEmojiRequest {
             request_id: self.request_id().to_string(),
@@ -123,7 +125,7 @@ impl Client {
         Ok(())
     }
 
-    /// A page of the custom emoji.
+    /// Returns a page of custom emoji.
     pub async fn emoji(&self, page_size: i32, page_token: &str) -> Result<ListEmojiResponse, ClientError> {
         let request = ListEmojiRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.PersonService/ListEmoji", &request, None).await
