@@ -5,7 +5,7 @@ import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import type { Plugin } from 'vite';
 
 /** A smaller file fits in one packet even without compression. */
-const SMALLEST = 600;
+const MIN_BYTES = 600;
 
 export function compressed(): Plugin {
   let folder = '';
@@ -20,7 +20,7 @@ export function compressed(): Plugin {
         const path = join(entry.parentPath, entry.name);
         if (!entry.isFile() || /\.(br|gz)$/.test(path)) continue;
         const bytes = readFileSync(path);
-        if (bytes.length < SMALLEST) continue;
+        if (bytes.length < MIN_BYTES) continue;
         writeFileSync(`${path}.gz`, gzipSync(bytes, { level: 9 }));
         const quality = { [constants.BROTLI_PARAM_QUALITY]: 11, [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length };
         writeFileSync(`${path}.br`, brotliCompressSync(bytes, { params: quality }));

@@ -3,11 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 
 const LANGUAGES = ['en', 'de'];
 /** Newer emoji are rendered as boxes on many machines. */
-const NEWEST = 15.1;
+const MAX_VERSION = 15.1;
 /** Regional indicator letters and skin tone modifiers are not offered in the picker. */
-const LEFT_OUT = new Set([undefined, 2]);
+const EXCLUDED_GROUPS = new Set([undefined, 2]);
 /** The shortcodes that most other messengers use. They are the same in all languages. */
-const elsewhere = JSON.parse(readFileSync('node_modules/emojibase-data/en/shortcodes/iamcal.json', 'utf8'));
+const shortcodes = JSON.parse(readFileSync('node_modules/emojibase-data/en/shortcodes/iamcal.json', 'utf8'));
 
 for (const language of LANGUAGES) {
   const read = name => JSON.parse(readFileSync(`node_modules/emojibase-data/${language}/${name}.json`, 'utf8'));
@@ -15,8 +15,8 @@ for (const language of LANGUAGES) {
   for (const { group, order, version, unicode, hexcode, label, tags = [] } of read('data')
     .map(emoji => ({ ...emoji, unicode: emoji.emoji }))
     .sort((a, b) => a.order - b.order)) {
-    if (LEFT_OUT.has(group) || order === undefined || version > NEWEST) continue;
-    const names = [elsewhere[hexcode] ?? []].flat().map(name => `:${name}`);
+    if (EXCLUDED_GROUPS.has(group) || order === undefined || version > MAX_VERSION) continue;
+    const names = [shortcodes[hexcode] ?? []].flat().map(name => `:${name}`);
     const words = [...names, ...tags.filter(tag => !label.includes(tag))].join(' ');
     groups.set(group, [...(groups.get(group) ?? []), [unicode, label.toLowerCase(), words.toLowerCase()]]);
   }

@@ -6,7 +6,7 @@ import { build, type Plugin } from 'vite';
 const SOURCE = 'src/shell/service-worker.js';
 const BACKGROUND = 'src/shell/background.ts';
 /** The chunks needed to read and write offline. They are precached with their imports; other chunks load on demand. */
-const FIRST = /^assets\/(index|opening|worker|words|files)-/;
+const PRECACHED = /^assets\/(index|opening|worker|words|files)-/;
 
 export function serviceWorker(): Plugin {
   return {
@@ -15,7 +15,7 @@ export function serviceWorker(): Plugin {
     async generateBundle(_options, bundle) {
       const hash = createHash('sha256');
       for (const file of Object.values(bundle)) hash.update(file.type === 'chunk' ? file.code : file.source);
-      const names = new Set(Object.keys(bundle).filter(name => FIRST.test(name)));
+      const names = new Set(Object.keys(bundle).filter(name => PRECACHED.test(name)));
       for (const name of names) {
         const file = bundle[name];
         if (file?.type === 'chunk') for (const shared of file.imports) names.add(shared);
@@ -48,6 +48,6 @@ async function bundled(entry: string): Promise<string> {
   });
   return [built]
     .flat()
-    .map(one => ('output' in one ? one.output[0].code : ''))
+    .map(result => ('output' in result ? result.output[0].code : ''))
     .join('');
 }

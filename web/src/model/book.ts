@@ -3,7 +3,7 @@
 
 export const ZONES = ['inside', 'dmz', 'outside'] as const;
 export type Zone = (typeof ZONES)[number];
-const EVERYBODY = 'everybody';
+const EVERYONE = 'everybody';
 
 export interface Segment {
   name: string;
@@ -20,11 +20,11 @@ export interface Rule {
   note: string;
 }
 
-export interface Book {
+export interface Policy {
   segments: Segment[];
   rules: Rule[];
   /** The names of the content rules that hold messages for review. */
-  holding: string[];
+  holdRules: string[];
 }
 
 export type Meeting = 'free' | 'ask' | 'never';
@@ -35,66 +35,67 @@ export interface Verdict {
   rule?: Rule;
 }
 
-type Chapter = Record<string, unknown>;
+type TomlTable = Record<string, unknown>;
 
-const HEAD = /^\[(\[?)(\w+)(?:\.("(?:[^"\\]|\\.)*"))?\]+$/;
+const TABLE_HEADER = /^\[(\[?)(\w+)(?:\.("(?:[^"\\]|\\.)*"))?\]+$/;
 /** The keys that are parsed in a TOML table. */
-const VALUE = /^(name|groups|people|between|and|note|answer) = (.*)$/;
+const KEY_VALUE = /^(name|groups|people|between|and|note|answer) = (.*)$/;
 
-export function readBook(text: string): Book {
-  const book: Book = { segments: [], rules: [], holding: [] };
-  let chapter: Chapter = {};
-  const end = (): void => {
-    const { kind, name = '', answer } = chapter;
-    const list = (key: string): string[] => (chapter[key] as string[] | undefined) ?? [];
+export function parsePolicy(text: string): Policy {
+  const policy: Policy = { segments: [], rules: [], holdRules: [] };
+  let table: TomlTable = {};
+  const finishTable = (): void => {
+    const { kind, name = '', answer } = table;
+    const list = (key: string): string[] => (table[key] as string[] | undefined) ?? [];
     if (kind === 'segments') {
-      book.segments.push({ name: String(name), groups: list('groups'), people: list('people') });
+      policy.segments.push({ name: String(name), groups: list('groups'), people: list('people') });
     } else if (kind === 'wall' || kind === 'contacts' || kind === 'open') {
-      const note = String(chapter.note ?? '');
-      book.rules.push({ effect: kind, name: String(name), between: list('between'), and: list('and'), note });
+      const note = String(table.note ?? '');
+      policy.rules.push({ effect: kind, name: String(name), between: list('between'), and: list('and'), note });
     } else if (kind === 'content' && answer === 'hold') {
-      book.holding.push(String(name));
+      policy.holdRules.push(String(name));
     }
   };
   for (const line of text.split('\n')) {
-    const head = HEAD.exec(line);
-    const [, key = '', value = ''] = VALUE.exec(line) ?? [];
+    const head = TABLE_HEADER.exec(line);
+    const [, key = '', value = ''] = KEY_VALUE.exec(line) ?? [];
     if (head) {
-      end();
-      chapter = { kind: head[2], ...(head[3] ? { name: JSON.parse(head[3]) } : {}) };
+      finishTable();
+      table = { kind: head[2], ...(head[3] ? { name: JSON.parse(head[3]) } : {}) };
     } else if (key) {
-      chapter[key] = JSON.parse(value);
+      table[key] = JSON.parse(value);
     }
   }
-  end();
-  return book;
+  finishTable();
+  return policy;
 }
 
-const isOn = (side: readonly string[], who: ReadonlySet<string>): boolean =>
-  side.some(name => name === EVERYBODY || who.has(name));
+const matchesSide = (side: readonly string[], memberships: ReadonlySet<string>): boolean =>
+  side.some(name => name === EVERYONE || memberships.has(name));
 
 /**
  * Evaluates the policy for two users, given their segments and zones. As on the servers, information barriers take
  * precedence, followed by `open` rules.
  */
-export function judge({ rules }: Book, one: ReadonlySet<string>, other: ReadonlySet<string>): Verdict {
+export function evaluate({ rules }: Policy, one: ReadonlySet<string>, other: ReadonlySet<string>): Verdict {
   const found = rules.filter(
-    ({ between, and }) => (isOn(between, one) && isOn(and, other)) || (isOn(between, other) && isOn(and, one)),
+    ({ between, and }) =>
+      (matchesSide(between, one) && matchesSide(and, other)) || (matchesSide(between, other) && matchesSide(and, one)),
   );
   const first = (effect: Rule['effect']): Rule | undefined => found.find(rule => rule.effect === effect);
-  const by = (meeting: Meeting, rule: Rule | undefined): Verdict => (rule ? { meeting, rule } : { meeting });
-  const [wall, open, contacts] = [first('wall'), first('open'), first('contacts')];
-  if (wall) return by('never', wall);
-  if (open) return by('free', open);
-  return by(contacts || one.has('outside') || other.has('outside') ? 'ask' : 'free', contacts);
+  const verdictOf = (meeting: Meeting, rule: Rule | undefined): Verdict => (rule ? { meeting, rule } : { meeting });
+  const [barrier, open, contacts] = [first('wall'), first('open'), first('contacts')];
+  if (barrier) return verdictOf('never', barrier);
+  if (open) return verdictOf('free', open);
+  return verdictOf(contacts || one.has('outside') || other.has('outside') ? 'ask' : 'free', contacts);
 }
 
 /** Returns the distinct verdicts for two audiences. There are several only if the verdict depends on the zone. */
-export function judgeAll(book: Book, one: Kind, other: Kind): Verdict[] {
+export function evaluateAll(policy: Policy, one: Audience, other: Audience): Verdict[] {
   const found = new Map<string, Verdict>();
   for (const zone of one.zones) {
-    for (const another of other.zones) {
-      const verdict = judge(book, new Set([one.name, zone]), new Set([other.name, another]));
+    for (const otherZone of other.zones) {
+      const verdict = evaluate(policy, new Set([one.name, zone]), new Set([other.name, otherZone]));
       found.set(`${verdict.meeting} ${verdict.rule?.name}`, verdict);
     }
   }
@@ -102,13 +103,13 @@ export function judgeAll(book: Book, one: Kind, other: Kind): Verdict[] {
 }
 
 /** A segment or zone that the policy refers to by name, with the zones of its users. */
-export interface Kind {
+export interface Audience {
   name: string;
   zones: readonly Zone[];
 }
 
 /** Returns the zones and segments that the policy's communication rules distinguish. */
-export function kindsOf({ segments, rules }: Book, zonesOf: (segment: Segment) => readonly Zone[]): Kind[] {
+export function audiencesOf({ segments, rules }: Policy, zonesOf: (segment: Segment) => readonly Zone[]): Audience[] {
   const named = new Set(rules.flatMap(({ between, and }) => [...between, ...and]));
   return [
     ...ZONES.filter(zone => zone !== 'dmz' || named.has(zone)).map(zone => ({ name: zone, zones: [zone] })),

@@ -9,39 +9,39 @@ export interface Line {
 }
 
 /** The maximum size of the LCS table. Above it, the differing part is shown as all removed and then all added. */
-const MOST_CELLS = 4_000_000;
+const MAX_CELLS = 4_000_000;
 
-export function changesOf(before: string, after: string): Line[] {
-  const [old, now] = [before, after].map(text => (text ? text.split('\n') : [])) as [string[], string[]];
+export function diffLines(before: string, after: string): Line[] {
+  const [old, current] = [before, after].map(text => (text ? text.split('\n') : [])) as [string[], string[]];
   let [from, end] = [0, 0];
-  while (from < Math.min(old.length, now.length) && old[from] === now[from]) from++;
-  while (end < Math.min(old.length, now.length) - from && old.at(-1 - end) === now.at(-1 - end)) end++;
-  const [a, b] = [old.slice(from, old.length - end), now.slice(from, now.length - end)];
-  const common = commonOf(a, b);
+  while (from < Math.min(old.length, current.length) && old[from] === current[from]) from++;
+  while (end < Math.min(old.length, current.length) - from && old.at(-1 - end) === current.at(-1 - end)) end++;
+  const [a, b] = [old.slice(from, old.length - end), current.slice(from, current.length - end)];
+  const common = longestCommonSubsequence(a, b);
 
-  const lines: Line[] = now.slice(0, from).map((text, at) => ({ text, in: 'both', number: at + 1 }));
+  const lines: Line[] = current.slice(0, from).map((text, at) => ({ text, in: 'both', number: at + 1 }));
   let [i, j] = [0, 0];
   const put = (kind: Line['in'], text = ''): void => {
     lines.push({ text, in: kind, number: from + (kind === 'old' ? i : j) + 1 });
     if (kind !== 'new') i++;
     if (kind !== 'old') j++;
   };
-  for (const [atOld, atNow] of common) {
-    while (i < atOld) put('old', a[i]);
-    while (j < atNow) put('new', b[j]);
+  for (const [oldIndex, newIndex] of common) {
+    while (i < oldIndex) put('old', a[i]);
+    while (j < newIndex) put('new', b[j]);
     put('both', b[j]);
   }
   while (i < a.length) put('old', a[i]);
   while (j < b.length) put('new', b[j]);
-  for (let at = now.length - end; at < now.length; at++)
-    lines.push({ text: now[at] as string, in: 'both', number: at + 1 });
+  for (let at = current.length - end; at < current.length; at++)
+    lines.push({ text: current[at] as string, in: 'both', number: at + 1 });
   return lines;
 }
 
 /** Returns the longest common subsequence, as pairs of indexes. */
-function commonOf(a: string[], b: string[]): [number, number][] {
+function longestCommonSubsequence(a: string[], b: string[]): [number, number][] {
   const width = b.length + 1;
-  if ((a.length + 1) * width > MOST_CELLS) return [];
+  if ((a.length + 1) * width > MAX_CELLS) return [];
   const longest = new Uint32Array((a.length + 1) * width);
   const at = (i: number, j: number): number => longest[i * width + j] as number;
   for (let i = a.length - 1; i >= 0; i--) {

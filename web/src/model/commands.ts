@@ -2,7 +2,7 @@
 import { morningAfter } from './morning.ts';
 
 /** Parses a leading slash command. A path such as `/etc/hosts`, or text that starts with a space, is not a command. */
-export function commandIn(text: string): { name: string; rest: string } | undefined {
+export function parseCommand(text: string): { name: string; rest: string } | undefined {
   const [start, name = ''] = /^\/(\p{L}+)(?:\s|$)/u.exec(text) ?? [];
   return start ? { name: name.toLowerCase(), rest: text.slice(start.length).trim() } : undefined;
 }
@@ -32,7 +32,7 @@ const WHEN = `(?<when>in(?: ?${SPAN}){1,3}|${DAY}(?: ${CLOCK})?|${CLOCK}(?: ${DA
 const WHAT = '(?:to |about |an |daran,? )?(?<what>\\S.*?)';
 const ORDERS = [`${WHEN}[,:]?\\s+${WHAT}`, `${WHAT},?\\s${WHEN}\\.?`];
 /** Unsupported dates and repetitions. Next to the time, they make parsing fail instead of becoming reminder text. */
-const UNREAD_TIME = [
+const UNSUPPORTED_TIME = [
   '(?:every|each|jede[nrs]?|alle)(?: \\S+){0,2}|daily|weekly|monthly|täglich|wöchentlich|monatlich',
   '(?:next|nächste[nrs]?) (?:week|month|year|woche|monat|jahr)|day after|übermorgen',
   '(?:on |am )?(?:jan|feb|m[aä]r|apr|ma[iy]|ju[nl]|aug|sep|o[ck]t|nov|de[cz])[a-z]*\\.? \\d\\S*(?: \\d{4})?',
@@ -45,22 +45,22 @@ const isOneOf = (names: string, word = ''): boolean => new RegExp(`^(?:${names})
  * Parses a reminder such as `me in 2h to call Bob`, `me to call Bob tomorrow at 3pm` or `mich am Montag um 9 an die
  * Post`.
  */
-export function reminderIn(text: string, now: number): { what: string; time: number } | undefined {
+export function parseReminder(text: string, now: number): { what: string; time: number } | undefined {
   const rest = text.replace(/^(?:me|mich)\s+/i, '');
   // Users can only remind themselves, and a reminder needs a text besides the time.
   if (/^[@#]/.test(text) || isOneOf(WHEN, rest.toLowerCase())) return undefined;
   for (const order of ORDERS) {
     const { when, what } = new RegExp(`^${order}$`, 'is').exec(rest)?.groups ?? {};
-    const time = when && timeMeantBy(when.toLowerCase(), now);
+    const time = when && parseTime(when.toLowerCase(), now);
     if (!time || !what) continue;
-    const edge = order.startsWith(WHEN) ? `^(?:${UNREAD_TIME})(?:\\s|$)` : `(?:^|\\s)(?:${UNREAD_TIME})$`;
+    const edge = order.startsWith(WHEN) ? `^(?:${UNSUPPORTED_TIME})(?:\\s|$)` : `(?:^|\\s)(?:${UNSUPPORTED_TIME})$`;
     return new RegExp(edge, 'i').test(what) ? undefined : { what, time };
   }
   return undefined;
 }
 
-function timeMeantBy(when: string, now: number): number | undefined {
-  if (when.startsWith('in')) return now + minutesIn(when) * 60_000;
+function parseTime(when: string, now: number): number | undefined {
+  if (when.startsWith('in')) return now + parseMinutes(when) * 60_000;
   const [, day] = new RegExp(DAY).exec(when) ?? [];
   const [, hour, minute = 0, half] = new RegExp(CLOCK).exec(when) ?? [];
   if (Number(hour) > 23 || Number(minute) > 59) return undefined;
@@ -72,7 +72,7 @@ function timeMeantBy(when: string, now: number): number | undefined {
   return after(isOneOf(TOMORROW, day) || (!day && after(0) <= now) ? 1 : 0);
 }
 
-function minutesIn(spans: string): number {
+function parseMinutes(spans: string): number {
   return [...spans.matchAll(new RegExp(SPAN, 'g'))].reduce((sum, [, count = '', unit]) => {
     const [, minutes = 0] = UNIT_MINUTES.find(([names]) => isOneOf(names, unit)) ?? [];
     return sum + minutes * (/\d/.test(count) ? Number(count.replace(',', '.')) : 1);

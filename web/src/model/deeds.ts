@@ -2,17 +2,17 @@
 import type { RecordDeedJson } from '../gen/hansard/v1/audit_pb.ts';
 
 /** All shards are assumed to log the same audited access within this time. */
-const TOGETHER_MS = 10_000;
+const SAME_ACCESS_MS = 10_000;
 const DAY_S = 86_400;
 
 /** Merges repeated events: an audited access to all rooms is logged once per shard, but shown as one row. */
-export function withoutRepeats(deeds: readonly RecordDeedJson[]): RecordDeedJson[] {
-  const said = ({ kind, person, case: number, reason, what, room }: RecordDeedJson): string =>
+export function withoutRepeats(events: readonly RecordDeedJson[]): RecordDeedJson[] {
+  const keyOf = ({ kind, person, case: number, reason, what, room }: RecordDeedJson): string =>
     JSON.stringify([kind, person, number, reason, what, room]);
-  return deeds.filter((deed, at) => {
-    const before = deeds[at - 1];
-    if (!before || deed.kind !== 'auditor_read' || said(deed) !== said(before)) return true;
-    return Math.abs(Date.parse(deed.time ?? '') - Date.parse(before.time ?? '')) > TOGETHER_MS;
+  return events.filter((event, at) => {
+    const previous = events[at - 1];
+    if (!previous || event.kind !== 'auditor_read' || keyOf(event) !== keyOf(previous)) return true;
+    return Math.abs(Date.parse(event.time ?? '') - Date.parse(previous.time ?? '')) > SAME_ACCESS_MS;
   });
 }
 

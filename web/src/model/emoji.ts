@@ -7,28 +7,28 @@ const POPULAR = /^(?:👍|👎|❤|😂|🎉|🙏|✅|👀)\ufe0f?$/u;
 /**
  * Ranks how well a query matches an emoji. Lower is better: exact matches precede prefix matches. -1 means no match.
  */
-function rank([emoji, name, words]: Emoji, wanted: string): number {
-  const own = name.split(/[\s:-]+/);
-  const others = words.split(' ');
-  const fits = [
-    name === wanted || others.includes(`:${wanted}`),
-    POPULAR.test(emoji) && own.some(word => word.startsWith(wanted)),
-    own[0] === wanted,
-    own.includes(wanted),
-    name.startsWith(wanted),
-    own.some(word => word.startsWith(wanted)),
-    others.includes(wanted),
-    others.some(word => word.replace(':', '').startsWith(wanted)),
-    name.includes(wanted),
+function rank([emoji, name, words]: Emoji, query: string): number {
+  const nameWords = name.split(/[\s:-]+/);
+  const keywords = words.split(' ');
+  const criteria = [
+    name === query || keywords.includes(`:${query}`),
+    POPULAR.test(emoji) && nameWords.some(word => word.startsWith(query)),
+    nameWords[0] === query,
+    nameWords.includes(query),
+    name.startsWith(query),
+    nameWords.some(word => word.startsWith(query)),
+    keywords.includes(query),
+    keywords.some(word => word.replace(':', '').startsWith(query)),
+    name.includes(query),
   ];
-  return fits.indexOf(true);
+  return criteria.indexOf(true);
 }
 
-export function findEmoji(all: readonly Emoji[], wanted: string, most: number): Emoji[] {
-  const word = wanted.trim().toLowerCase();
+export function findEmoji(all: readonly Emoji[], query: string, limit: number): Emoji[] {
+  const word = query.trim().toLowerCase();
   const ranked = all.map(emoji => [rank(emoji, word), emoji] as const).filter(([at]) => at >= 0);
   return ranked
     .sort(([a], [b]) => a - b)
-    .slice(0, most)
+    .slice(0, limit)
     .map(([, emoji]) => emoji);
 }

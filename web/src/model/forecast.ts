@@ -31,7 +31,7 @@ export const measuredSeconds = (shards: readonly ShardMeasuresJson[]): number =>
 type Amount = readonly [number, number];
 const times = ([now, year]: Amount, factor: number): Amount => [now * factor, year * factor];
 const sum = (all: readonly Amount[]): Amount => all.reduce(([a, b], [now, year]) => [a + now, b + year], [0, 0]);
-const inYear = (recent = '0', seconds = 0): number => (Number(recent) / Math.max(1, seconds)) * YEAR_S;
+const perYear = (recent = '0', seconds = 0): number => (Number(recent) / Math.max(1, seconds)) * YEAR_S;
 
 /** Returns the storage use by purpose, and the total. `files` is the file store's usage, if known. */
 export function forecast(
@@ -40,10 +40,10 @@ export function forecast(
   { years, price, indexes, backups }: Plan,
 ): Part[] {
   const each = shards.map(({ entries = '0', recentEntries, recentSeconds = '0', bytes = '0', replicas = 0 }) => {
-    const count: Amount = [Number(entries), inYear(recentEntries, Number(recentSeconds))];
+    const count: Amount = [Number(entries), perYear(recentEntries, Number(recentSeconds))];
     return { count, once: times(count, Number(bytes) / Math.max(1, Number(entries))), replicas };
   });
-  const stored: Amount = [Number(files?.bytes ?? 0), inYear(files?.recentBytes, measuredSeconds(shards))];
+  const stored: Amount = [Number(files?.bytes ?? 0), perYear(files?.recentBytes, measuredSeconds(shards))];
   const parts: [Part['name'], Amount][] = [
     ['record', sum(each.map(({ once, replicas }) => times(once, replicas)))],
     ['search', times(sum(each.map(({ count }) => count)), INDEX_BYTES * indexes)],

@@ -1,6 +1,6 @@
 // The text edits behind the formatting buttons. For any selection, marks are placed where text.ts recognises them.
-import { GOES_ON } from './inline.ts';
-import { characterAt, characterBefore, isOfWord } from './letters.ts';
+import { JOINER } from './inline.ts';
+import { characterAt, characterBefore, isWordCharacter } from './letters.ts';
 
 /** The value and selection of a text field. */
 export interface Selected {
@@ -26,7 +26,7 @@ const ITEM = /^(?:[-*+]|(\d+)\.) /;
 /** Splits a line into its list, quote or heading prefix, its content, and its trailing whitespace. */
 const WORDS = /^(\s*(?:(?:[-*+>]|#{1,3}|\d+\.) +)*)(.*\S)?(\s*)$/;
 
-const isLetter = (character: string): boolean => character !== '_' && isOfWord(character);
+const isLetter = (character: string): boolean => character !== '_' && isWordCharacter(character);
 const lineStart = (text: string, at: number): number => text.slice(0, at).lastIndexOf('\n') + 1;
 
 /** Adds or removes a mark around the selection. Marks apply to whole words, and to each line separately. */
@@ -35,14 +35,14 @@ export function toggleMark({ value, selectionStart: from, selectionEnd: to }: Se
   // The user turned the mark on and typed some text. Toggling again moves the cursor past the closing mark.
   const before = value.slice(lineStart(value, from), from);
   if (isCursor && value.startsWith(mark, to) && before.includes(mark) && !before.endsWith(mark)) {
-    const blanks = before.slice(before.trimEnd().length);
-    return { from: from - blanks.length, to: to + mark.length, text: mark + blanks };
+    const spaces = before.slice(before.trimEnd().length);
+    return { from: from - spaces.length, to: to + mark.length, text: mark + spaces };
   }
   while (from < to && /\s/.test(value.charAt(from))) from++;
   while (from < to && /\s/.test(value.charAt(to - 1))) to--;
-  while (isLetter(characterBefore(value, from)) || GOES_ON.test(characterBefore(value, from)))
+  while (isLetter(characterBefore(value, from)) || JOINER.test(characterBefore(value, from)))
     from -= characterBefore(value, from).length;
-  while (isLetter(characterAt(value, to)) || (GOES_ON.test(value.charAt(to)) && isLetter(characterAt(value, to + 1))))
+  while (isLetter(characterAt(value, to)) || (JOINER.test(value.charAt(to)) && isLetter(characterAt(value, to + 1))))
     to += characterAt(value, to).length;
   if (value.endsWith(mark, from) && value.startsWith(mark, to)) [from, to] = [from - mark.length, to + mark.length];
   if (from === to) return { from, to, text: mark + mark, select: [mark.length, mark.length] };
@@ -102,8 +102,8 @@ export function asBlock(field: Selected, head: string, inside = '', tail = ''): 
 }
 
 /** Formats a Markdown link. Brackets in the label, and spaces and parentheses in the URL, would end the link early. */
-export function linkTo(address: string, words: string): string {
-  const href = address.replace(/[ ()]/g, sign => `%${sign.charCodeAt(0).toString(16)}`);
-  const name = words.replace(/[[\]]/g, '').replace(/\s+/g, ' ').trim();
+export function linkTo(url: string, label: string): string {
+  const href = url.replace(/[ ()]/g, sign => `%${sign.charCodeAt(0).toString(16)}`);
+  const name = label.replace(/[[\]]/g, '').replace(/\s+/g, ' ').trim();
   return name ? `[${name}](${href})` : href;
 }

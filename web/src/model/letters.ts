@@ -6,7 +6,7 @@ const UNSPACED =
 const LETTER = /[\p{L}\p{M}\p{N}_]/u;
 
 /** Whether a character is a word character in a script that separates words with spaces. */
-export function isOfWord(character: string): boolean {
+export function isWordCharacter(character: string): boolean {
   return LETTER.test(character) && !UNSPACED.test(character);
 }
 

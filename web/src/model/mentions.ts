@@ -1,10 +1,10 @@
 // A mention is written as @ and a name, and the user's id is sent alongside the text. For a name picked from the
 // suggestions, its position is tracked together with the id, because two users may have the same name.
 import { fold, matches } from './find.ts';
-import { characterAt, characterBefore, isOfWord, isUnspaced } from './letters.ts';
+import { characterAt, characterBefore, isUnspaced, isWordCharacter } from './letters.ts';
 
 /** A mention target: a user, a group, or everyone. */
-export interface Named {
+export interface MentionTarget {
   id: string;
   name: string;
   /** Whether the target includes the current user. */
@@ -12,30 +12,33 @@ export interface Named {
 }
 
 /** A mention that was picked from the suggestions, and its range in the text. */
-export interface Chosen {
+export interface PickedMention {
   id: string;
   from: number;
   to: number;
 }
 
 /** The id for mentioning everyone in the room. */
-export const EVERYBODY = 'here';
+export const EVERYONE = 'here';
 /** Includes the aliases that other messengers use. */
-export const NAMES_OF_EVERYBODY = [EVERYBODY, 'channel', 'everyone'];
+export const EVERYONE_ALIASES = [EVERYONE, 'channel', 'everyone'];
 
 /** Finds each `@name` in a text, using the longest name that matches and ends at a word boundary. */
-export function findMentions(text: string, people: readonly Named[]): { from: number; to: number; named: Named }[] {
+export function findMentions(
+  text: string,
+  people: readonly MentionTarget[],
+): { from: number; to: number; named: MentionTarget }[] {
   // Among users with the same name, prefer the current user, so that they see the mention highlighted.
   const byLength = people
     .filter(({ name }) => name.trim())
     .sort((a, b) => b.name.length - a.name.length || Number(b.isOwn ?? false) - Number(a.isOwn ?? false));
   const found = [];
   for (let at = text.indexOf('@'); at >= 0; at = text.indexOf('@', at + 1)) {
-    if (isOfWord(characterBefore(text, at))) continue;
+    if (isWordCharacter(characterBefore(text, at))) continue;
     const named = byLength.find(({ name }) => {
       const to = at + 1 + name.length;
       // Lower-casing can change a text's length, so slice before converting.
-      return text.slice(at + 1, to).toLowerCase() === name.toLowerCase() && !isOfWord(characterAt(text, to));
+      return text.slice(at + 1, to).toLowerCase() === name.toLowerCase() && !isWordCharacter(characterAt(text, to));
     });
     if (named) found.push({ from: at, to: at + 1 + named.name.length, named });
   }
@@ -43,29 +46,37 @@ export function findMentions(text: string, people: readonly Named[]): { from: nu
 }
 
 /** Replaces code and quoted messages with spaces, so that quoting a message does not repeat its mentions. */
-export const ownWordsOf = (text: string): string =>
+export const withoutQuotesAndCode = (text: string): string =>
   text.replace(/^> \[.*\):(?:\n>.*)*|```[\s\S]*?```|(?<!\p{L})`[^`\n]+`/gmu, part => ' '.repeat(part.length));
 
 /** Returns the mentioned ids: the picked mentions, and every user whose name was typed by hand. */
-export function meantBy(text: string, people: readonly Named[], chosen: readonly Chosen[]): Set<string> {
-  const typed = findMentions(ownWordsOf(text), people).filter(({ from }) => !chosen.some(one => one.from === from));
+export function mentionedIds(
+  text: string,
+  people: readonly MentionTarget[],
+  picked: readonly PickedMention[],
+): Set<string> {
+  const typed = findMentions(withoutQuotesAndCode(text), people).filter(
+    ({ from }) => !picked.some(mention => mention.from === from),
+  );
   const names = new Set(typed.map(({ named }) => named.name.toLowerCase()));
-  const bearers = people.filter(({ name }) => names.has(name.toLowerCase())).map(({ id }) => id);
-  return new Set([...chosen.map(({ id }) => id), ...bearers]);
+  const typedIds = people.filter(({ name }) => names.has(name.toLowerCase())).map(({ id }) => id);
+  return new Set([...picked.map(({ id }) => id), ...typedIds]);
 }
 
 /** Adjusts the ranges of picked mentions after an edit. A mention that was itself edited is dropped. */
-export function moveChosen(chosen: readonly Chosen[], before: string, after: string): Chosen[] {
-  if (!chosen.length || before === after) return [...chosen];
+export function movePicked(picked: readonly PickedMention[], before: string, after: string): PickedMention[] {
+  if (!picked.length || before === after) return [...picked];
   const shorter = Math.min(before.length, after.length);
   let start = 0;
   while (start < shorter && before[start] === after[start]) start++;
   let end = 0;
   while (end < shorter - start && before[before.length - 1 - end] === after[after.length - 1 - end]) end++;
-  const by = after.length - before.length;
-  return chosen.flatMap(one => {
-    if (one.to <= start) return one;
-    return one.from >= before.length - end ? { ...one, from: one.from + by, to: one.to + by } : [];
+  const shift = after.length - before.length;
+  return picked.flatMap(mention => {
+    if (mention.to <= start) return mention;
+    return mention.from >= before.length - end
+      ? { ...mention, from: mention.from + shift, to: mention.to + shift }
+      : [];
   });
 }
 

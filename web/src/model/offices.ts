@@ -32,5 +32,8 @@ export function lastContact(nodes: NodeJson[], site: string): number {
   return Math.max(0, ...nodes.filter(node => node.site === site).map(node => Date.parse(node.lastHeard ?? '') || 0));
 }
 
-/** The request id that confirms a scheduled message after a failover. All clients derive the same id, so the message is sent once. */
+/**
+ * The request id that confirms a scheduled message after a failover. All clients derive the same id, so the message is
+ * sent once.
+ */
 export const confirmationId = (seq: string): string => ((0xc0f1n << 64n) | BigInt(seq)).toString(16).padStart(32, '0');

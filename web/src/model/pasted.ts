@@ -10,30 +10,30 @@ const WEIGHT = /font-weight:\s*(\w+)/i;
 const CODE = /<pre\b|monospace/i;
 const ENTITIES: Record<string, string> = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'", nbsp: ' ' };
 /** The HTML of an entire document can contain megabytes of styles. */
-export const LONGEST_HTML = 200_000;
-const MOST_MARKS = 50;
+export const MAX_HTML_LENGTH = 200_000;
+const MAX_MARKS = 50;
 
 const decoded = (html: string): string => html.replace(/&(#?\w+);/g, (all, name: string) => ENTITIES[name] ?? all);
-export const wordsOf = (html: string): string => decoded(html.replace(/<[^>]*>/g, '')).replace(/\s+/g, ' ');
+export const textOfHtml = (html: string): string => decoded(html.replace(/<[^>]*>/g, '')).replace(/\s+/g, ' ');
 
 /** Adds marks for links and bold words to the text. A mark is skipped if it would change the rendered plain text. */
 export function withMarks(text: string, html: string): string {
-  if (html.length > LONGEST_HTML || CODE.test(html)) return text;
-  const reads = plainText(text);
+  if (html.length > MAX_HTML_LENGTH || CODE.test(html)) return text;
+  const rendered = plainText(text);
   let [done, rest, after, tried] = ['', text, 0, 0];
   for (const { 0: tag, 1: name = '', 2: attributes = '', index } of html.matchAll(MARKED)) {
     const mark = markOf(name.toLowerCase(), attributes);
     if (!mark || index < after) continue;
     const end = html.indexOf(`</${name}>`, index);
-    const words = wordsOf(html.slice(index + tag.length, Math.max(end, 0))).trim();
-    if (!words || ++tried > MOST_MARKS) continue;
+    const words = textOfHtml(html.slice(index + tag.length, Math.max(end, 0))).trim();
+    if (!words || ++tried > MAX_MARKS) continue;
     // The same words may occur earlier without formatting.
-    const earlier = wordsOf(html.slice(after, index)).split(words).length;
+    const earlier = textOfHtml(html.slice(after, index)).split(words).length;
     const parts = rest.split(words);
     if (parts.length <= earlier) continue;
     const marked = done + parts.slice(0, earlier).join(words) + mark(words);
     const others = parts.slice(earlier).join(words);
-    if (plainText(marked + others) === reads) [done, rest, after] = [marked, others, end];
+    if (plainText(marked + others) === rendered) [done, rest, after] = [marked, others, end];
   }
   return done + rest;
 }

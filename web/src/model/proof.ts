@@ -17,7 +17,7 @@ export interface History {
 }
 
 /** The servers' checkpoint and consistency proof for one audit log. */
-export interface Told {
+export interface SignedCheckpoint {
   note: string;
   voters: readonly string[];
   consistency: readonly string[];
@@ -31,7 +31,7 @@ export interface Told {
  */
 export type Fault = 'broken' | 'unsigned' | 'older' | 'changed' | 'other' | 'silent';
 
-export interface Checked {
+export interface CheckResult {
   /** In the form `hansard/CLUSTER/SHARD`. */
   log: string;
   entries: number;
@@ -57,7 +57,7 @@ const textOf = (bytes: Bytes): string => String.fromCharCode(...bytes);
 const isSame = (a: Bytes, b: Bytes): boolean => textOf(a) === textOf(b);
 
 /** Splits a note into its signed text and its signature lines. */
-function partsOf(note: string): [text: string, lines: string[]] {
+function splitNote(note: string): [text: string, lines: string[]] {
   const end = note.lastIndexOf('\n\n') + 1;
   return [
     note.slice(0, end),
@@ -69,8 +69,8 @@ function partsOf(note: string): [text: string, lines: string[]] {
 }
 
 /** Parses a checkpoint without verifying its signatures. */
-export function read(note: string): Checkpoint | undefined {
-  const [log = '', size = '', root = ''] = partsOf(note)[0].split('\n');
+export function parseCheckpoint(note: string): Checkpoint | undefined {
+  const [log = '', size = '', root = ''] = splitNote(note)[0].split('\n');
   const entries = Number(size);
   if (!LOG.test(log) || !Number.isSafeInteger(entries) || String(entries) !== size) return undefined;
   try {
@@ -81,10 +81,10 @@ export function read(note: string): Checkpoint | undefined {
 }
 
 /** Returns the last seen size of each log, from which the servers must prove consistency. */
-export function known(history: History): { shard: string; size: string }[] {
+export function knownSizes(history: History): { shard: string; size: string }[] {
   return Object.entries(history.seen).map(([log, { note }]) => ({
     shard: log.split('/')[2] ?? '',
-    size: String(read(note)?.size ?? 0),
+    size: String(parseCheckpoint(note)?.size ?? 0),
   }));
 }
 
@@ -92,19 +92,19 @@ export function known(history: History): { shard: string; size: string }[] {
  * Verifies a checkpoint, and stores it in `history` if it is valid. The first checkpoint is trusted. New keys become
  * known once they have signed a checkpoint together with known keys.
  */
-export async function check(history: History, told: Told, now: number): Promise<Checked> {
-  const found = read(told.note);
+export async function check(history: History, checkpoint: SignedCheckpoint, now: number): Promise<CheckResult> {
+  const found = parseCheckpoint(checkpoint.note);
   const { log, size } = found ?? { log: '', size: 0 };
   const before = history.seen[log];
-  const old = before && read(before.note);
-  const signers = await signersOf(told);
+  const old = before && parseCheckpoint(before.note);
+  const signers = await signersOf(checkpoint);
   const signed = signers.filter(key => !old || history.keys.includes(key)).length;
   // The server could omit voters, so assume at least as many as signed the previous checkpoint.
-  const voters = Math.max(told.voters.length, before ? partsOf(before.note)[1].length : 0);
+  const voters = Math.max(checkpoint.voters.length, before ? splitNote(before.note)[1].length : 0);
   const checked = { log, entries: size, signed, voters, since: before?.since ?? now };
   const fault = await faultOf();
   if (fault) return { ...checked, fault };
-  history.seen[log] = { note: told.note, since: checked.since };
+  history.seen[log] = { note: checkpoint.note, since: checked.since };
   history.keys = [...new Set([...history.keys, ...signers])];
   return checked;
 
@@ -116,29 +116,29 @@ export async function check(history: History, told: Told, now: number): Promise<
     if (signed * 2 <= voters) return 'unsigned';
     if (!old) return undefined;
     if (size < old.size) return 'older';
-    return (await goesOn(old, found, told.consistency.map(bytesOf))) ? undefined : 'changed';
+    return (await isConsistent(old, found, checkpoint.consistency.map(bytesOf))) ? undefined : 'changed';
   }
 }
 
 /**
  * Reports known logs for which no checkpoint was returned. An attacker could omit a log to hide that it was rewritten.
  */
-export function silent({ seen }: History, told: readonly Checked[]): Checked[] {
+export function missingLogs({ seen }: History, results: readonly CheckResult[]): CheckResult[] {
   // A different cluster cannot return this cluster's logs.
-  if (told.length && told.every(({ fault }) => fault === 'other')) return [];
+  if (results.length && results.every(({ fault }) => fault === 'other')) return [];
   return Object.entries(seen)
-    .filter(([log]) => !told.some(checked => checked.log === log))
+    .filter(([log]) => !results.some(checked => checked.log === log))
     .map(([log, { note, since }]) => {
-      const voters = partsOf(note)[1].length;
-      return { log, entries: read(note)?.size ?? 0, signed: 0, voters, since, fault: 'silent' };
+      const voters = splitNote(note)[1].length;
+      return { log, entries: parseCheckpoint(note)?.size ?? 0, signed: 0, voters, since, fault: 'silent' };
     });
 }
 
 /** Returns the voters whose signatures are valid. */
-async function signersOf({ note, voters }: Told): Promise<string[]> {
-  const [text, lines] = partsOf(note);
+async function signersOf({ note, voters }: SignedCheckpoint): Promise<string[]> {
+  const [text, lines] = splitNote(note);
   const signed = new TextEncoder().encode(text);
-  const isRight = async (voter: string): Promise<boolean> => {
+  const hasValidSignature = async (voter: string): Promise<boolean> => {
     // The Base64 key may itself contain a plus sign.
     const [, name = '', id = '', key = ''] = /^([^+]+)\+([0-9a-f]{8})\+(.+)$/.exec(voter) ?? [];
     const [type, ...raw] = bytesOf(key);
@@ -148,22 +148,22 @@ async function signersOf({ note, voters }: Told): Promise<string[]> {
       const [, signer, encoded = ''] = line.split(' ');
       if (signer !== name) continue;
       const bytes = bytesOf(encoded);
-      const own = [...bytes.slice(0, 4)].map(byte => byte.toString(16).padStart(2, '0')).join('');
-      if (own === id) return crypto.subtle.verify('Ed25519', verifier, bytes.slice(4), signed);
+      const keyId = [...bytes.slice(0, 4)].map(byte => byte.toString(16).padStart(2, '0')).join('');
+      if (keyId === id) return crypto.subtle.verify('Ed25519', verifier, bytes.slice(4), signed);
     }
     return false;
   };
-  const right = await Promise.all(voters.map(isRight));
-  return voters.filter((_, at) => right[at]);
+  const valid = await Promise.all(voters.map(hasValidSignature));
+  return voters.filter((_, at) => valid[at]);
 }
 
 /** Verifies a consistency proof (RFC 9162, 2.1.4.2): the old tree must be a prefix of the new tree. */
-async function goesOn(old: Checkpoint, now: Checkpoint, proof: Bytes[]): Promise<boolean> {
-  if (old.size === now.size) return !proof.length && isSame(old.root, now.root);
+async function isConsistent(old: Checkpoint, current: Checkpoint, proof: Bytes[]): Promise<boolean> {
+  if (old.size === current.size) return !proof.length && isSame(old.root, current.root);
   if (!old.size) return true;
   // If the old tree's size is a power of two, its root is a node of the new tree.
   const path = Number.isInteger(Math.log2(old.size)) ? [old.root, ...proof] : proof;
-  let [at, last] = [old.size - 1, now.size - 1];
+  let [at, last] = [old.size - 1, current.size - 1];
   const up = (): void => {
     at = Math.floor(at / 2);
     last = Math.floor(last / 2);
@@ -175,17 +175,17 @@ async function goesOn(old: Checkpoint, now: Checkpoint, proof: Bytes[]): Promise
   for (const other of others) {
     if (!last) return false;
     if (at % 2 || at === last) {
-      before = await nodeOf(other, before);
-      after = await nodeOf(other, after);
+      before = await hashNode(other, before);
+      after = await hashNode(other, after);
       while (at && !(at % 2)) up();
     } else {
-      after = await nodeOf(after, other);
+      after = await hashNode(after, other);
     }
     up();
   }
-  return !last && isSame(before, old.root) && isSame(after, now.root);
+  return !last && isSame(before, old.root) && isSame(after, current.root);
 }
 
-async function nodeOf(left: Bytes, right: Bytes): Promise<Bytes> {
-  return new Uint8Array(await crypto.subtle.digest('SHA-256', Uint8Array.from([1, ...left, ...right])));
+async function hashNode(left: Bytes, valid: Bytes): Promise<Bytes> {
+  return new Uint8Array(await crypto.subtle.digest('SHA-256', Uint8Array.from([1, ...left, ...valid])));
 }

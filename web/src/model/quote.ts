@@ -1,9 +1,9 @@
 // References to other messages. A quote is a copy; a linked message is loaded with each reader's own permissions.
 import type { FileJson } from '../gen/hansard/v1/event_pb.ts';
-import { saidWith } from './files.ts';
+import { captionOf } from './files.ts';
 import { linkTo } from './formatting.ts';
 import type { Inline } from './inline.ts';
-import { type Block, blocksOf, bytesOf, MOST_BYTES } from './text.ts';
+import { type Block, blocksOf, byteLength, MAX_TEXT_BYTES } from './text.ts';
 
 export interface Quoted {
   author: string;
@@ -15,15 +15,19 @@ export interface Quoted {
 /**
  * Builds the text that forwards a message. If it is too long, the quote is truncated, never the link or the comment.
  */
-export function quoteOf({ author, address, text, files = [] }: Quoted, comment = '', mostBytes = MOST_BYTES): string {
+export function quoteOf(
+  { author, address, text, files = [] }: Quoted,
+  comment = '',
+  maxBytes = MAX_TEXT_BYTES,
+): string {
   const head = `> ${linkTo(address, author)}:\n`;
   const tail = comment && `\n\n${comment}`;
-  const said = saidWith(text, files);
-  const lines = [...(said ? said.split(/\r\n?|\n/) : []), ...files.map(({ name }) => `📎 ${name}`)];
+  const caption = captionOf(text, files);
+  const lines = [...(caption ? caption.split(/\r\n?|\n/) : []), ...files.map(({ name }) => `📎 ${name}`)];
   const body = lines.map(line => (line ? `> ${line}` : '>')).join('\n');
-  if (bytesOf(head + body + tail) <= mostBytes) return head + body + tail;
-  const space = new Uint8Array(Math.max(2, mostBytes - bytesOf(`${head}…${tail}`)));
-  const { read } = new TextEncoder().encodeInto(body, space);
+  if (byteLength(head + body + tail) <= maxBytes) return head + body + tail;
+  const buffer = new Uint8Array(Math.max(2, maxBytes - byteLength(`${head}…${tail}`)));
+  const { read } = new TextEncoder().encodeInto(body, buffer);
   return `${head}${body.slice(0, read).replace(/\n$/, '')}…${tail}`;
 }
 

@@ -20,29 +20,29 @@ export interface Query {
 }
 
 /** Words of at least three letters. Shorter prefixes would match too many words. */
-const WIDENED_WORD = /^\p{L}[\p{L}\p{M}]{2,}$/u;
+const PREFIX_WORD = /^\p{L}[\p{L}\p{M}]{2,}$/u;
 /** The server's limit on prefix terms in one search. */
-const MOST_PREFIXES = 8;
+const MAX_PREFIXES = 8;
 /** A term ends at a space outside quotation marks. */
 const TERM = /(?:["“”„‟«»][^"“”„‟«»]*["“”„‟«»]?|[^\s"“”„‟«»])+/gu;
 const DAY = /^\d{4}-\d{2}-\d{2}$/;
 
-export function readQuery(address: URLSearchParams): Query {
-  const day = (name: string): string => (DAY.test(address.get(name) ?? '') ? (address.get(name) as string) : '');
+export function readQuery(params: URLSearchParams): Query {
+  const day = (name: string): string => (DAY.test(params.get(name) ?? '') ? (params.get(name) as string) : '');
   return {
-    text: address.get('text') ?? '',
-    from: address.getAll('from'),
-    in: address.getAll('in'),
+    text: params.get('text') ?? '',
+    from: params.getAll('from'),
+    in: params.getAll('in'),
     since: day('since'),
     until: day('until'),
-    toMe: address.has('to-me'),
-    withFile: address.has('with-file'),
-    best: address.has('best'),
+    toMe: params.has('to-me'),
+    withFile: params.has('with-file'),
+    best: params.has('best'),
   };
 }
 
-export function addressOf({ text, from, in: rooms, since, until, toMe, withFile, best }: Query): string {
-  const address = new URLSearchParams([
+export function searchUrl({ text, from, in: rooms, since, until, toMe, withFile, best }: Query): string {
+  const params = new URLSearchParams([
     ...(text ? [['text', text]] : []),
     ...from.map(id => ['from', id]),
     ...rooms.map(id => ['in', id]),
@@ -52,12 +52,12 @@ export function addressOf({ text, from, in: rooms, since, until, toMe, withFile,
     ...(withFile ? [['with-file', '']] : []),
     ...(best ? [['best', '']] : []),
   ]);
-  return address.size ? `/search?${address}` : '/search';
+  return params.size ? `/search?${params}` : '/search';
 }
 
 /** Whether the query has neither text nor filters. */
 export function isBlank(query: Query): boolean {
-  return addressOf({ ...query, text: query.text.trim(), best: false }) === '/search';
+  return searchUrl({ ...query, text: query.text.trim(), best: false }) === '/search';
 }
 
 export function requestOf(query: Query): SearchMessagesRequestJson {
@@ -70,15 +70,15 @@ export function requestOf(query: Query): SearchMessagesRequestJson {
     mentionsMe: toMe,
     order: best ? 'SEARCH_ORDER_BEST' : 'SEARCH_ORDER_NEWEST',
     utcOffsetMinutes: offsetFor(text),
-    ...(since ? { after: beginOf(since) } : {}),
-    ...(until ? { before: beginOf(until, 1) } : {}),
+    ...(since ? { after: startOfDay(since) } : {}),
+    ...(until ? { before: startOfDay(until, 1) } : {}),
   };
 }
 
 /** Turns plain words into prefix terms, because users expect "mockup" to find "mockups". */
-export function widened(text: string): string {
-  if ((text.match(TERM)?.length ?? 0) > MOST_PREFIXES) return text;
-  return text.replace(TERM, term => (WIDENED_WORD.test(term) ? `${term}*` : term));
+export function withPrefixTerms(text: string): string {
+  if ((text.match(TERM)?.length ?? 0) > MAX_PREFIXES) return text;
+  return text.replace(TERM, term => (PREFIX_WORD.test(term) ? `${term}*` : term));
 }
 
 /**
@@ -87,13 +87,13 @@ export function widened(text: string): string {
  */
 function offsetFor(text: string): number {
   const [, day] = /(?:^|\s)(?:on|after|before):(\d{4}(?:-\d\d?){0,2})(?!\S)/i.exec(text) ?? [];
-  return -(day ? new Date(beginOf(day)) : new Date()).getTimezoneOffset();
+  return -(day ? new Date(startOfDay(day)) : new Date()).getTimezoneOffset();
 }
 
 /** Returns the start of a day in local time, optionally some days later. */
-function beginOf(day: string, later = 0): string {
+function startOfDay(day: string, daysLater = 0): string {
   const [year = 0, month = 1, date = 1] = day.split('-').map(Number);
-  return new Date(year, month - 1, date + later).toISOString();
+  return new Date(year, month - 1, date + daysLater).toISOString();
 }
 
 /** Formats a day as `YYYY-MM-DD`, as in the URL. */
@@ -105,9 +105,9 @@ export function dayText(time: Date): string {
 export type Filter = 'from' | 'in' | 'has';
 
 /** Returns the partially typed filter at the end of a text, such as `from:an`. */
-export function wordOf(text: string): { filter: Filter; begin: string; rest: string } | undefined {
+export function partialFilter(text: string): { filter: Filter; prefix: string; rest: string } | undefined {
   const found = /(?:^|\s)(from|in|has):([^\s"]*)$/u.exec(text);
   if (!found) return undefined;
-  const [, filter, begin = ''] = found;
-  return { filter: filter as Filter, begin, rest: text.slice(0, found.index).trim() };
+  const [, filter, prefix = ''] = found;
+  return { filter: filter as Filter, prefix, rest: text.slice(0, found.index).trim() };
 }

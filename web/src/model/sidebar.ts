@@ -1,8 +1,8 @@
 // Assigns rooms to sidebar sections and computes their unread counts.
-import { isNewTo, isTalk, type Room } from '../shared/news.ts';
+import { isDm, isNewTo, type Room } from '../shared/news.ts';
 
 /** The number of recent DMs that are listed in addition to unread DMs. The limit keeps the rooms below them visible. */
-export const RECENT_TALKS = 8;
+export const RECENT_DMS = 8;
 export const FAVOURITES = 'favourites';
 
 /** A section that the user created. */
@@ -32,29 +32,29 @@ export const inboxCount = ({ mentions, replies = [] }: Room): number => mentions
 export function unreadCount(room: Room): number {
   const { unread, inThreads = 0, replies = [], archived } = room;
   if (archived) return 0;
-  return isTalk(room)
+  return isDm(room)
     ? Math.max(unread, replies.length)
     : Math.max(unread - inThreads + replies.length, inboxCount(room));
 }
 
-export const isForReader = (room: Room): boolean => (isTalk(room) ? unreadCount(room) : inboxCount(room)) > 0;
+export const needsAttention = (room: Room): boolean => (isDm(room) ? unreadCount(room) : inboxCount(room)) > 0;
 
 /** Whether the sidebar highlights the room: it has unread messages, is marked as unread, or is new to the user. */
-export const hasNews = (room: Room): boolean => unreadCount(room) > 0 || Boolean(room.marked) || isNewTo(room);
+export const isHighlighted = (room: Room): boolean => unreadCount(room) > 0 || Boolean(room.marked) || isNewTo(room);
 
 /** Whether the room belongs in the unread section. A muted room needs a mention, a reply or an unread mark. */
-export const standsFirst = (room: Room): boolean =>
-  room.notify === 'ROOM_NOTIFY_NOTHING' ? Boolean(room.marked || inboxCount(room)) : hasNews(room);
+export const belongsInUnread = (room: Room): boolean =>
+  room.notify === 'ROOM_NOTIFY_NOTHING' ? Boolean(room.marked || inboxCount(room)) : isHighlighted(room);
 
-export const usualSection = (room: Room): string => (isTalk(room) ? 'direct' : 'rooms');
+export const defaultSection = (room: Room): string => (isDm(room) ? 'direct' : 'rooms');
 
 export function sectionOf(room: Room, { favourites, sections }: Layout): string {
   if (favourites.includes(room.id)) return FAVOURITES;
-  return sections.find(({ rooms }) => rooms.includes(shortId(room.id)))?.id ?? usualSection(room);
+  return sections.find(({ rooms }) => rooms.includes(shortId(room.id)))?.id ?? defaultSection(room);
 }
 
 /** Moves rooms to the favourites or to a custom section. Any other target returns them to their default section. */
-export function moved(layout: Layout, ids: readonly string[], to: string): Pick<Layout, 'favourites' | 'sections'> {
+export function moveRooms(layout: Layout, ids: readonly string[], to: string): Pick<Layout, 'favourites' | 'sections'> {
   const change = (list: readonly string[], moving: readonly string[], isTarget: boolean): string[] => [
     ...list.filter(id => !moving.includes(id)),
     ...(isTarget ? moving : []),
@@ -70,10 +70,10 @@ export function moved(layout: Layout, ids: readonly string[], to: string): Pick<
 
 export interface View {
   /** The open room, which is always listed. */
-  here?: string | undefined;
+  openRoom?: string | undefined;
   /** Whether the open room was unread when it was opened. It keeps its position until the user leaves it. */
   wasUnread?: boolean;
-  allTalks?: boolean;
+  allDms?: boolean;
 }
 
 export interface ListedSection {
@@ -89,23 +89,27 @@ export interface ListedSection {
  * Returns the sections from top to bottom. Rooms keep their order, except that DMs and mentions come first in the
  * unread section.
  */
-export function arrange(all: readonly Room[], layout: Layout, { here, wasUnread, allTalks }: View): ListedSection[] {
+export function arrange(all: readonly Room[], layout: Layout, { openRoom, wasUnread, allDms }: View): ListedSection[] {
   const placeOf = (room: Room): string =>
-    layout.unreadFirst && (room.id === here ? wasUnread : standsFirst(room)) ? 'unread-rooms' : sectionOf(room, layout);
-  const placed = all.filter(room => !room.archived || room.id === here).map(room => ({ room, place: placeOf(room) }));
-  const rank = (room: Room): number => (isTalk(room) ? 0 : isForReader(room) ? 1 : 2);
+    layout.unreadFirst && (room.id === openRoom ? wasUnread : belongsInUnread(room))
+      ? 'unread-rooms'
+      : sectionOf(room, layout);
+  const placed = all
+    .filter(room => !room.archived || room.id === openRoom)
+    .map(room => ({ room, place: placeOf(room) }));
+  const rank = (room: Room): number => (isDm(room) ? 0 : needsAttention(room) ? 1 : 2);
   const heads = [{ id: 'unread-rooms' }, { id: FAVOURITES }, { id: 'direct' }, ...layout.sections, { id: 'rooms' }];
   return heads.flatMap(head => {
     const { id } = head;
     const within = placed.filter(({ place }) => place === id).map(({ room }) => room);
     if (!within.length && (id === 'unread-rooms' || id === FAVOURITES)) return [];
     if (id === 'unread-rooms') within.sort((a, b) => rank(a) - rank(b));
-    const listed = new Set(layout.folded.includes(id) ? [] : id === 'direct' && !allTalks ? recent(within) : within);
-    const rooms = within.filter(room => listed.has(room) || room.id === here || hasNews(room));
+    const listed = new Set(layout.folded.includes(id) ? [] : id === 'direct' && !allDms ? recent(within) : within);
+    const rooms = within.filter(room => listed.has(room) || room.id === openRoom || isHighlighted(room));
     return { ...head, rooms, hidden: within.length - rooms.length };
   });
 }
 
 /** Returns the most recently active DMs. If this browser has seen no activity, a longer DM counts as more recent. */
-const recent = (talks: Room[]): Room[] =>
-  talks.toSorted((a, b) => b.active - a.active || b.head - a.head).slice(0, RECENT_TALKS);
+const recent = (dms: Room[]): Room[] =>
+  dms.toSorted((a, b) => b.active - a.active || b.head - a.head).slice(0, RECENT_DMS);

@@ -1,5 +1,5 @@
 // Converts cells pasted from a spreadsheet to a Markdown table. The clipboard has tab-separated text and HTML.
-import { LONGEST_HTML, withMarks, wordsOf } from './pasted.ts';
+import { MAX_HTML_LENGTH, textOfHtml, withMarks } from './pasted.ts';
 
 const QUOTED_CELL = /"((?:[^"]|"")*)"(?=[\t\n]|$)/y;
 const PLAIN_CELL = /[^\t\n]*/y;
@@ -10,16 +10,16 @@ export function tableOf(copied: string, html: string): string | undefined {
   const text = copied.replace(/\r\n?/g, '\n').replace(/\n$/, '');
   // Without a table in the HTML, the tabs may belong to source code or a log.
   if (!text.includes('\t') || !(/<table\b/i.test(html) || /(^|\t)"[^"\t]*\n/m.test(text))) return undefined;
-  const marked = html.length > LONGEST_HTML ? [] : cellsOfHtml(html);
+  const htmlCells = html.length > MAX_HTML_LENGTH ? [] : cellsOfHtml(html);
   let rows = cellsOfText(text);
-  if (!isGrid(rows) || rows.length !== marked.length) {
+  if (!isGrid(rows) || rows.length !== htmlCells.length) {
     // LibreOffice may leave a multi-line cell unquoted. In that case only the HTML shows where a row ends.
-    const others = marked.map(row => row.map(linesOf));
-    if (others.flat().join('').replace(/\s/g, '') === text.replace(/\s/g, '')) rows = others;
+    const htmlRows = htmlCells.map(row => row.map(linesOf));
+    if (htmlRows.flat().join('').replace(/\s/g, '') === text.replace(/\s/g, '')) rows = htmlRows;
   }
   if (!isGrid(rows)) return undefined;
   const [head = [], ...body] = rows.map((row, y) =>
-    row.map((cell, x) => escaped(withMarks(cell, marked[y]?.[x] ?? ''))),
+    row.map((cell, x) => escaped(withMarks(cell, htmlCells[y]?.[x] ?? ''))),
   );
   const rule = head.map((_, x) => (rows.slice(1).every(row => !row[x] || NUMBER.test(row[x].trim())) ? '--:' : '---'));
   return [head, rule, ...body].map(row => `| ${row.join(' | ')} |`).join('\n');
@@ -34,7 +34,7 @@ const escaped = (cell: string): string =>
 const linesOf = (cell: string): string =>
   cell
     .split(/<br\b[^>]*>/i)
-    .map(line => wordsOf(line).trim())
+    .map(line => textOfHtml(line).trim())
     .join('\n');
 
 function cellsOfHtml(html: string): string[][] {

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import { clusterNow } from '../shared/clock.ts';
 
 const DAY_MS = 86_400_000;
-const LOOK_MS = 30_000;
+const CLOCK_POLL_MS = 30_000;
 
 let locale = 'en';
 /** Incremented when the date or the user's time zone changes. */
@@ -13,7 +13,7 @@ const changes = signal(0);
 /** Returns the locale for numbers and times. */
 export const language = (): string => locale;
 
-function make() {
+function createFormats() {
   return {
     clock: new Intl.DateTimeFormat(locale, { hour: 'numeric', minute: '2-digit' }),
     day: new Intl.DateTimeFormat(locale, { weekday: 'long', day: 'numeric', month: 'long' }),
@@ -24,50 +24,50 @@ function make() {
     date: new Intl.DateTimeFormat(locale, { dateStyle: 'medium' }),
   };
 }
-let made: ReturnType<typeof make> | undefined;
+let cached: ReturnType<typeof createFormats> | undefined;
 let number = new Intl.NumberFormat(locale);
 let relative = new Intl.RelativeTimeFormat(locale, { numeric: 'auto' });
 
 const zone = (): number => new Date().getTimezoneOffset();
-let madeIn = zone();
+let cachedZone = zone();
 let today = dayNumber(Date.now());
 
 /** Returns the cached formatters. They are re-created if the time zone has changed, because they are bound to it. */
-function formats(): ReturnType<typeof make> {
+function formats(): ReturnType<typeof createFormats> {
   changes.value;
-  if (made && zone() === madeIn) return made;
-  madeIn = zone();
-  made = make();
-  return made;
+  if (cached && zone() === cachedZone) return cached;
+  cachedZone = zone();
+  cached = createFormats();
+  return cached;
 }
 
-export function speak(language: string): void {
+export function setLocale(language: string): void {
   locale = language;
-  made = undefined;
+  cached = undefined;
   number = new Intl.NumberFormat(locale);
   relative = new Intl.RelativeTimeFormat(locale, { numeric: 'auto' });
 }
 
 /** Starts watching for changes of the date or the time zone. */
-export function followClock(): void {
-  let seenIn = zone();
-  const look = (): void => {
-    if (dayNumber(clusterNow()) === today && zone() === seenIn) return;
+export function watchClock(): void {
+  let lastZone = zone();
+  const check = (): void => {
+    if (dayNumber(clusterNow()) === today && zone() === lastZone) return;
     today = dayNumber(clusterNow());
-    seenIn = zone();
+    lastZone = zone();
     changes.value++;
   };
-  setInterval(look, LOOK_MS);
-  addEventListener('visibilitychange', look);
-  addEventListener('focus', look);
+  setInterval(check, CLOCK_POLL_MS);
+  addEventListener('visibilitychange', check);
+  addEventListener('focus', check);
 }
 
 export const timeOf = (time: number): string => formats().clock.format(time);
-export const secondOf = (time: number): string => formats().second.format(time);
-export const shortOf = (time: number): string => formats().short.format(time);
+export const timeWithSecondsOf = (time: number): string => formats().second.format(time);
+export const shortDateTimeOf = (time: number): string => formats().short.format(time);
 export const dateOf = (time: number): string => formats().date.format(time);
 export const numberOf = (count: number): string => number.format(count);
-export const momentOf = (time: number): string => formats().full.format(time);
+export const fullDateTimeOf = (time: number): string => formats().full.format(time);
 
 /** Returns the number of days since 1970 in the user's time zone. */
 export function dayNumber(time: number): number {
@@ -77,11 +77,11 @@ export function dayNumber(time: number): number {
 
 /** Formats a day as "Today", "Yesterday", or weekday and date. Old dates and dates in a later year include the year. */
 export function dayOf(time: number, now = clusterNow()): string {
-  return capital(dayWithin(time, now));
+  return capitalise(dayInSentence(time, now));
 }
 
 /** Like `dayOf`, but not capitalised, for use inside a sentence. */
-export function dayWithin(time: number, now = clusterNow()): string {
+export function dayInSentence(time: number, now = clusterNow()): string {
   changes.value;
   const ago = dayNumber(now) - dayNumber(time);
   if (ago === 0 || ago === 1) return relative.format(-ago, 'day');
@@ -91,9 +91,9 @@ export function dayWithin(time: number, now = clusterNow()): string {
 }
 
 /** Like `dayInSentence`, for a UTC day, which is how the cluster counts days. */
-export function utcDayWithin(time: number, now = clusterNow()): string {
+export function utcDayInSentence(time: number, now = clusterNow()): string {
   const ago = Math.floor(now / DAY_MS) - Math.floor(time / DAY_MS);
-  return ago === 0 || ago === 1 ? relative.format(-ago, 'day') : dayWithin(time + DAY_MS / 2, now);
+  return ago === 0 || ago === 1 ? relative.format(-ago, 'day') : dayInSentence(time + DAY_MS / 2, now);
 }
 
 /** Formats a time, and includes the day unless it is today. */
@@ -110,6 +110,6 @@ export function localTime(timeZone: string, now = clusterNow()): string {
   }
 }
 
-function capital(text: string): string {
+function capitalise(text: string): string {
   return text.charAt(0).toLocaleUpperCase(locale) + text.slice(1);
 }

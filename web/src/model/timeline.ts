@@ -7,7 +7,7 @@ import { copiedReply } from './reply-copy.ts';
 import { dayNumber } from './time.ts';
 
 /** The summary of a thread that is shown at its root message. */
-export interface ThreadSum {
+export interface ThreadSummary {
   replies: number;
   lastSeq: number;
   lastTime: number;
@@ -32,7 +32,7 @@ export interface Entry {
   edited: number;
   redacted: boolean;
   reactions: readonly Reaction[];
-  thread?: ThreadSum | undefined;
+  thread?: ThreadSummary | undefined;
   /** The users who joined this message's call, as far as the loaded range shows. */
   joined?: readonly string[] | undefined;
   /** Consecutive joins and invitations that are merged into this row, starting with its own event. */
@@ -56,12 +56,12 @@ const RELEASED = 'file_released';
 /** Event kinds that are shown in the read confirmation card of their message. */
 const ACKNOWLEDGEMENTS = new Set(['acknowledgement_asked', 'acknowledged', 'acknowledgement_reminded']);
 /** Gaps that get no row, such as the withheld edit of a message that the user may not see. */
-const QUIET_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', undefined]);
+const HIDDEN_GAPS = new Set(['GAP_REASON_WITHHELD', 'GAP_REASON_UNSPECIFIED', undefined]);
 /**
  * The maximum number of joins per row. The list loads pages until it has enough rows, so merging without a limit could
  * make it load thousands of joins.
  */
-const MOST_ARRIVALS = 50;
+const MAX_ARRIVALS = 50;
 
 export class Timeline {
   rows: Entry[] = [];
@@ -72,11 +72,11 @@ export class Timeline {
   /** For each message, the seq up to which its reaction counts and file verdicts already include changes. */
   private readonly counted = new Map<number, number>();
   /** The latest known state of each user's reaction, keyed by message, reaction and user. */
-  private readonly reacted = new Map<string, { seq: number; stands: boolean }>();
+  private readonly reacted = new Map<string, { seq: number; isActive: boolean }>();
   /** The participants of each call, by its message's seq. The message may arrive later, in an older page. */
   private readonly joined = new Map<number, readonly string[]>();
   /** The erased or expired seqs, with the reason. A page that was fetched earlier may still contain them. */
-  private readonly gone = new Map<number, GapReasonJson>();
+  private readonly erased = new Map<number, GapReasonJson>();
 
   constructor(
     private readonly me: string,
@@ -88,7 +88,7 @@ export class Timeline {
     this.to = after;
   }
 
-  get isWhole(): boolean {
+  get hasReachedStart(): boolean {
     return this.from <= Math.max(1, this.root);
   }
 
@@ -99,7 +99,7 @@ export class Timeline {
     if (!from || (to !== this.from - 1 && from !== this.to + 1)) return;
     const isOlder = from < this.from;
     const counts = new Map((page.reactions ?? []).map(message => [message.seq, message.counts]));
-    const threads = new Map((page.threads ?? []).map(thread => [thread.seq, sumOf(thread)]));
+    const threads = new Map((page.threads ?? []).map(thread => [thread.seq, summaryOf(thread)]));
     const rows: Entry[] = [];
     for (const event of page.events ?? []) {
       const seq = Number(event.seq);
@@ -108,16 +108,16 @@ export class Timeline {
         rows.push({ ...this.entryOf(event, counts.get(event.seq)), thread: threads.get(event.seq) });
       this.counted.set(seq, Number(page.headSeq ?? to));
     }
-    for (const gap of page.gaps ?? []) if (isWorthAWord(gap)) rows.push(gapEntry(gap));
+    for (const gap of page.gaps ?? []) if (isVisibleGap(gap)) rows.push(gapEntry(gap));
     rows.sort((a, b) => a.seq - b.seq);
     this.rows = isOlder ? rows.concat(this.rows) : this.rows.concat(rows);
     if (isOlder) this.from = from;
     else this.to = to;
     for (const event of page.events ?? []) {
       if (CHANGES.has(event.kind ?? '')) this.apply(event);
-      this.note(event);
+      this.trackErased(event);
     }
-    this.lose();
+    this.replaceErasedRows();
   }
 
   /** Appends an event if it has the next seq. Duplicates are ignored. */
@@ -131,9 +131,9 @@ export class Timeline {
     }
     if (this.isRow(event) && (!this.root || seqOf(event.threadSeq) === this.root)) {
       this.rows = [...this.rows, this.entryOf(event)];
-      if (!this.root && event.threadSeq) this.reply(event);
+      if (!this.root && event.threadSeq) this.countReply(event);
     }
-    if (event.goneSeqs?.length) this.forget(event);
+    if (event.goneSeqs?.length) this.applyErasure(event);
   }
 
   private isRow({ kind = '' }: EventJson): boolean {
@@ -163,9 +163,9 @@ export class Timeline {
   }
 
   /** Removes the content that an erasure or expiry event lists. The event may be far beyond the loaded range. */
-  forget(event: EventJson): void {
-    this.note(event);
-    this.lose();
+  applyErasure(event: EventJson): void {
+    this.trackErased(event);
+    this.replaceErasedRows();
   }
 
   /** Drops erased reactions. Their entries may be outside this timeline, so only the server knows which remain. */
@@ -174,25 +174,26 @@ export class Timeline {
     for (const { seq, reactions } of this.rows) {
       if (!reactions.length) continue;
       if (seq > seqOf(page.toSeq)) page = await read(String(seq - 1));
-      const left = page.reactions?.find(message => seqOf(message.seq) === seq)?.counts;
+      const remaining = page.reactions?.find(message => seqOf(message.seq) === seq)?.counts;
       // A reaction that changed while the page was read is newer than the page.
-      const stays = (one: Reaction) => !reactions.includes(one) || left?.some(it => it.reaction === one.reaction);
+      const stays = (reaction: Reaction) =>
+        !reactions.includes(reaction) || remaining?.some(count => count.reaction === reaction.reaction);
       this.rows = this.rows.map(row => (row.seq === seq ? { ...row, reactions: row.reactions.filter(stays) } : row));
     }
   }
 
-  private note({ kind, goneSeqs = [] }: EventJson): void {
-    const why = kind === 'expired' ? 'GAP_REASON_RETENTION' : 'GAP_REASON_ERASED';
-    for (const seq of goneSeqs) this.gone.set(Number(seq), why);
+  private trackErased({ kind, goneSeqs = [] }: EventJson): void {
+    const reason = kind === 'expired' ? 'GAP_REASON_RETENTION' : 'GAP_REASON_ERASED';
+    for (const seq of goneSeqs) this.erased.set(Number(seq), reason);
   }
 
   /** Replaces erased rows with gaps, as a fresh load would show them. Adjacent gaps with the same reason are merged. */
-  private lose(): void {
+  private replaceErasedRows(): void {
     for (const { seq, event, redacted, gap } of this.rows)
-      if (!gap && !redacted && this.gone.has(seq)) this.takeReply(event);
+      if (!gap && !redacted && this.erased.has(seq)) this.uncountReply(event);
     this.rows = this.rows
       .map(row => {
-        const reason = this.gone.get(row.seq);
+        const reason = this.erased.get(row.seq);
         const seq = String(row.seq);
         return reason && !row.gap ? gapEntry({ room: row.event.room ?? '', fromSeq: seq, toSeq: seq, reason }) : row;
       })
@@ -200,7 +201,7 @@ export class Timeline {
   }
 
   /** Updates the thread summary of a new reply's root message. */
-  private reply(event: EventJson): void {
+  private countReply(event: EventJson): void {
     const root = seqOf(event.threadSeq);
     const at = this.indexOf(root);
     const entry = this.rows[at];
@@ -222,7 +223,7 @@ export class Timeline {
   addGap(gap: GapJson): void {
     if (Number(gap.fromSeq) !== this.to + 1) return;
     this.to = Number(gap.toSeq);
-    if (isWorthAWord(gap)) this.rows = [...this.rows, gapEntry(gap)];
+    if (isVisibleGap(gap)) this.rows = [...this.rows, gapEntry(gap)];
   }
 
   /** Returns the newest rows as a history page, to be cached for offline use. */
@@ -264,7 +265,7 @@ export class Timeline {
   }
 
   /** Applies an edit from beyond the loaded range. */
-  learnEdit(event: EventJson): void {
+  applyEdit(event: EventJson): void {
     this.changes.set(Number(event.seq), event);
     if (event.kind === 'edit') this.apply(event);
   }
@@ -287,42 +288,42 @@ export class Timeline {
   /**
    * Returns the users known to have added this reaction. For reactions outside the loaded range only counts are known.
    */
-  whoReacted(target: number, reaction: string): string[] {
+  reactorsOf(target: number, reaction: string): string[] {
     const start = `${target} ${reaction} `;
-    return [...this.reacted].flatMap(([key, { stands }]) =>
-      stands && key.startsWith(start) ? key.slice(start.length) : [],
+    return [...this.reacted].flatMap(([key, { isActive }]) =>
+      isActive && key.startsWith(start) ? key.slice(start.length) : [],
     );
   }
 
-  private noteReaction({ kind, seq, targetSeq, reaction, sender }: EventJson): void {
+  private trackReaction({ kind, seq, targetSeq, reaction, sender }: EventJson): void {
     const key = `${targetSeq} ${reaction} ${sender}`;
     if (seqOf(seq) > (this.reacted.get(key)?.seq ?? 0))
-      this.reacted.set(key, { seq: seqOf(seq), stands: kind === 'reaction' });
+      this.reacted.set(key, { seq: seqOf(seq), isActive: kind === 'reaction' });
   }
 
   private apply(change: EventJson): void {
-    if (change.kind === 'reaction' || change.kind === 'reaction_ended') this.noteReaction(change);
+    if (change.kind === 'reaction' || change.kind === 'reaction_ended') this.trackReaction(change);
     const target = Number(change.targetSeq);
     if (change.kind === 'call_joined')
       this.joined.set(target, [...new Set(this.joined.get(target)).add(change.sender ?? '')]);
     const at = this.indexOf(target);
     const entry = this.rows[at];
     if (entry?.seq !== target || entry.gap) return;
-    const changed = this.changed(entry, change);
+    const changed = this.withChange(entry, change);
     if (changed === entry) return;
     this.rows = this.rows.slice();
     this.rows[at] = changed;
-    if (changed.redacted) this.takeReply(entry.event);
+    if (changed.redacted) this.uncountReply(entry.event);
   }
 
-  private takeReply(event: EventJson): void {
+  private uncountReply(event: EventJson): void {
     const at = this.indexOf(seqOf(event.threadSeq));
     const root = this.rows[at];
     if (!root?.thread || root.seq !== seqOf(event.threadSeq)) return;
     this.rows[at] = { ...root, thread: { ...root.thread, replies: root.thread.replies - 1 } };
   }
 
-  private changed(entry: Entry, change: EventJson): Entry {
+  private withChange(entry: Entry, change: EventJson): Entry {
     const seq = Number(change.seq);
     switch (change.kind) {
       case 'edit':
@@ -335,7 +336,7 @@ export class Timeline {
       case 'file_judged':
       case 'file_released':
         if (seq <= (this.counted.get(entry.seq) ?? 0)) return entry;
-        return { ...entry, event: { ...entry.event, files: judged(entry.event.files, change) } };
+        return { ...entry, event: { ...entry.event, files: withVerdict(entry.event.files, change) } };
       default:
         if (seq <= (this.counted.get(entry.seq) ?? 0)) return entry;
         return { ...entry, reactions: this.react(entry.reactions, change) };
@@ -366,8 +367,8 @@ function withArrivalsMerged(rows: Entry[]): Entry[] {
   const merged: Entry[] = [];
   for (const row of rows) {
     const last = merged.at(-1);
-    const goesOn = last && isArrival(row) && isArrival(last) && dayNumber(last.time) === dayNumber(row.time);
-    if (goesOn && last.arrivals?.length !== MOST_ARRIVALS)
+    const canMerge = last && isArrival(row) && isArrival(last) && dayNumber(last.time) === dayNumber(row.time);
+    if (canMerge && last.arrivals?.length !== MAX_ARRIVALS)
       merged[merged.length - 1] = { ...last, arrivals: [...(last.arrivals ?? [last.event]), row.event] };
     else merged.push(row);
   }
@@ -392,16 +393,16 @@ const mentionsOf = ({ mentions = [], mentionAll = false, mentionGroups = [] }: E
   mentionGroups,
 });
 
-function judged(files: FileJson[] = [], { fileVerdict }: EventJson): FileJson[] {
+function withVerdict(files: FileJson[] = [], { fileVerdict }: EventJson): FileJson[] {
   const at = (fileVerdict?.file ?? 0) - 1;
-  return files.map((file, place) =>
-    place === at ? { ...file, state: fileVerdict?.state ?? 'FILE_STATE_WAITING' } : file,
+  return files.map((file, index) =>
+    index === at ? { ...file, state: fileVerdict?.state ?? 'FILE_STATE_WAITING' } : file,
   );
 }
 
 const seqOf = (seq: string | undefined): number => Number(seq ?? 0);
 
-function sumOf(thread: ThreadJson): ThreadSum {
+function summaryOf(thread: ThreadJson): ThreadSummary {
   return {
     replies: Number(thread.replies ?? 0),
     lastSeq: seqOf(thread.lastSeq),
@@ -410,8 +411,8 @@ function sumOf(thread: ThreadJson): ThreadSum {
   };
 }
 
-function isWorthAWord(gap: GapJson): boolean {
-  return !QUIET_GAPS.has(gap.reason);
+function isVisibleGap(gap: GapJson): boolean {
+  return !HIDDEN_GAPS.has(gap.reason);
 }
 
 function gapEntry(gap: GapJson): Entry {

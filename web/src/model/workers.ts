@@ -7,16 +7,16 @@ export interface WorkerState {
   name: string;
   kind: WorkerKind;
   /** When the worker stopped making progress on pending work. Set only once it counts as stalled. */
-  standsSince: number | undefined;
+  stalledSince: number | undefined;
   /** When the worker last made progress. */
-  moved: number;
+  lastProgress: number;
 }
 
 /**
  * How long work may be pending before a worker counts as stalled. Users wait for scans and search results, whereas a
  * full backup takes half an hour.
  */
-const PATIENCE_S: Record<WorkerKind, number> = { scan: 120, search: 600, backup: 3600, files: 3600, other: 3600 };
+const STALL_SECONDS: Record<WorkerKind, number> = { scan: 120, search: 600, backup: 3600, files: 3600, other: 3600 };
 
 /** Derives a worker's kind from the prefix of its name. Workers with custom names count as `other`. */
 const kindOf = (name: string): WorkerKind =>
@@ -25,7 +25,7 @@ const kindOf = (name: string): WorkerKind =>
 export function statesOf(workers: readonly WorkerBacklogJson[], now: number): WorkerState[] {
   return workers.map(({ name = '', stillSeconds = '0', moved = '' }) => {
     const kind = kindOf(name);
-    const standsSince = Number(stillSeconds) > PATIENCE_S[kind] ? now - Number(stillSeconds) * 1000 : undefined;
-    return { name, kind, standsSince, moved: Date.parse(moved) };
+    const stalledSince = Number(stillSeconds) > STALL_SECONDS[kind] ? now - Number(stillSeconds) * 1000 : undefined;
+    return { name, kind, stalledSince, lastProgress: Date.parse(moved) };
   });
 }

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
 import { clusterNow } from '../shared/clock.ts';
 import { me, personOf } from './session.ts';
-import { become, choosing, localValue } from './status-menu.tsx';
+import { localValue, pendingAvailability, setAvailability } from './status-menu.tsx';
 import { Dialog } from './ui/dialog.tsx';
 import { Form } from './ui/form-dialog.tsx';
 import { t } from './words.ts';
@@ -10,17 +10,17 @@ import { t } from './words.ts';
 /** Asks for the end of an absence, and for a note to show to users who write in the meantime. */
 export function AbsenceDialog(): VNode | null {
   const back = useRef<HTMLInputElement>(null);
-  const availability = choosing.value;
+  const availability = pendingAvailability.value;
   if (!availability) return null;
   const { until, note, answer } = personOf(me.value).value?.absence ?? {};
   const close = (): void => {
-    choosing.value = undefined;
+    pendingAvailability.value = undefined;
   };
   const submit = (form: FormData): void => {
     const back = String(form.get('until'));
-    const said = (field: string): string => String(form.get(field)).trim();
-    const more = { note: said('note'), answer: said('answer') };
-    become(availability, { ...more, ...(back ? { until: new Date(back).toISOString() } : {}) });
+    const fieldValue = (field: string): string => String(form.get(field)).trim();
+    const more = { note: fieldValue('note'), answer: fieldValue('answer') };
+    setAvailability(availability, { ...more, ...(back ? { until: new Date(back).toISOString() } : {}) });
     close();
   };
   const setBack = (time: Date): void => {
@@ -35,7 +35,7 @@ export function AbsenceDialog(): VNode | null {
           <input ref={back} type="datetime-local" name="until" defaultValue={until ? localValue(until) : ''} />
         </label>
         <div class="beside">
-          {soon().map(([label, time]) => (
+          {presets().map(([label, time]) => (
             <button key={label} type="button" class="button" onClick={() => setBack(time)}>
               {label}
             </button>
@@ -56,7 +56,7 @@ export function AbsenceDialog(): VNode | null {
 }
 
 /** Returns the common choices: half an hour, an hour, and the rest of the day. */
-function soon(): [label: string, time: Date][] {
+function presets(): [label: string, time: Date][] {
   const after = (minutes: number): Date => new Date(clusterNow() + minutes * 60_000);
   const midnight = new Date(clusterNow());
   midnight.setHours(23, 59, 0, 0);

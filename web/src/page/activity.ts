@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 
 /** The interval for data that rarely changes, and for queries that are written to the audit log. */
-export const SELDOM_MS = 900_000;
+export const SLOW_POLL_MS = 900_000;
 
 /** When the user last clicked, typed or returned to the window, in milliseconds. */
 export const lastInput = signal(Date.now());

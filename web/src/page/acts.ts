@@ -3,32 +3,32 @@ import { effect, signal } from '@preact/signals';
 import type { ActJson, ListActsResponseJson } from '../gen/hansard/v1/account_pb.ts';
 import type { ContactAskJson, ListContactsResponseJson } from '../gen/hansard/v1/policy_pb.ts';
 import { Refused } from '../session/fault.ts';
-import { SELDOM_MS, whileActive } from './activity.ts';
+import { SLOW_POLL_MS, whileActive } from './activity.ts';
 import { hasAccounts, isOfficer } from './server.ts';
 import { call, callOnce } from './session.ts';
 
-const EVERY_MS = 60_000;
+const POLL_MS = 60_000;
 
-export const acts = signal<ActJson[]>([]);
+export const approvalRequests = signal<ActJson[]>([]);
 
-export function readActs(): void {
+export function loadApprovalRequests(): void {
   call<ListActsResponseJson>('AccountService/ListActs', { onlyOpen: true }).then(
     ({ acts: open = [] }) => {
-      acts.value = open;
+      approvalRequests.value = open;
     },
     () => undefined,
   );
 }
 
 /** The contact requests that await the current user's approval. */
-export const contactAsks = signal<ContactAskJson[]>([]);
+export const contactRequests = signal<ContactAskJson[]>([]);
 let isApprover = true;
 
-export async function readContactAsks(): Promise<void> {
+export async function loadContactRequests(): Promise<void> {
   if (!isApprover) return;
   await callOnce<ListContactsResponseJson>('PolicyService/ListContacts', { all: true }).then(
     ({ asks = [] }) => {
-      contactAsks.value = asks.filter(({ state }) => state === 'ASK_STATE_OPEN');
+      contactRequests.value = asks.filter(({ state }) => state === 'ASK_STATE_OPEN');
     },
     (error: unknown) => {
       isApprover = !(error instanceof Refused && error.fault.reason === 'NOT_APPROVER');
@@ -37,11 +37,13 @@ export async function readContactAsks(): Promise<void> {
 }
 
 /** The number of pending items on the page for operators and records officers. */
-export const waiting = signal(0);
+export const pendingCount = signal(0);
 
 // These are not pushed, because even the timing of a confidential request must not reach other users.
-effect(() => (hasAccounts.value ? whileActive(isOfficer.value ? EVERY_MS : SELDOM_MS, readActs) : undefined));
-effect(() => (hasAccounts.value && !isOfficer.value ? whileActive(EVERY_MS, readContactAsks) : undefined));
+effect(() =>
+  hasAccounts.value ? whileActive(isOfficer.value ? POLL_MS : SLOW_POLL_MS, loadApprovalRequests) : undefined,
+);
+effect(() => (hasAccounts.value && !isOfficer.value ? whileActive(POLL_MS, loadContactRequests) : undefined));
 effect(() => {
   // After an upgrade, this release's chunk may no longer be served. The page reports that when the chunk is needed.
   if (isOfficer.value) import('./operate/waiting.ts').catch(() => undefined);

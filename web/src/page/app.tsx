@@ -5,22 +5,22 @@ import { useEffect } from 'preact/hooks';
 import { unreadCount } from '../model/sidebar.ts';
 import { CallOverlays, callSettings } from './calls/lazy.ts';
 import { creating } from './creating.ts';
-import { OfficeAlone } from './offices/lazy.ts';
+import { IsolationBanner } from './offices/lazy.ts';
 import { organise, organising } from './organise/open.ts';
 import { Palette, palette } from './palette.tsx';
-import { parted } from './parted.ts';
+import { blockedPerson } from './parted.ts';
 import { isOutdated } from './release.ts';
-import { tell } from './room/actions.ts';
+import { showError } from './room/actions.ts';
 import { RoomPage } from './room/room-page.tsx';
 import { titleOf } from './room/title.tsx';
-import { go, route } from './route.ts';
+import { navigate, route } from './route.ts';
 import { reminding } from './saved.ts';
 import { canSearch } from './server.ts';
 import { link, me, office, question, roomOf, rooms, roomsKnown, sumOverRooms, unsent } from './session.ts';
 import { shortcuts } from './shortcuts.ts';
 import { Sidebar } from './sidebar/sidebar.tsx';
 import { SignIn } from './sign-in.tsx';
-import { choosing } from './status-menu.tsx';
+import { pendingAvailability } from './status-menu.tsx';
 import { Icon } from './ui/icon.tsx';
 import { commandKey, hasCommand, isMac, isNarrow, isTouch, letterOf } from './ui/keys.ts';
 import { lazy } from './ui/lazy.tsx';
@@ -42,18 +42,18 @@ const Cluster = lazy(async () => (await import('./operate/operate.tsx')).Cluster
 const Contacts = lazy(async () => (await import('./operate/operate.tsx')).Contacts);
 const AbsenceDialog = lazy(async () => (await import('./more.ts')).AbsenceDialog, true);
 const NewRoom = lazy(async () => (await import('./more.ts')).NewRoom, true);
-const PartedDialog = lazy(async () => (await import('./more.ts')).PartedDialog, true);
+const BlockedDialog = lazy(async () => (await import('./more.ts')).BlockedDialog, true);
 const QuestionDialog = lazy(async () => (await import('./more.ts')).QuestionDialog, true);
 const RemindDialog = lazy(async () => (await import('./more.ts')).RemindDialog, true);
 const ShortcutsDialog = lazy(async () => (await import('./more.ts')).ShortcutsDialog, true);
 const Notice = lazy(async () => (await import('./more.ts')).Notice);
 const Record = lazy(async () => (await import('./record/record.tsx')).Record);
 const Rules = lazy(async () => (await import('./operate/operate.tsx')).Rules);
-const Waits = lazy(async () => (await import('./operate/operate.tsx')).Waits);
+const PendingPage = lazy(async () => (await import('./operate/operate.tsx')).PendingPage);
 const People = lazy(async () => (await import('./operate/operate.tsx')).People);
 const Join = lazy(async () => (await import('./more.ts')).Join);
 
-const LAST = 'hansard.last-room';
+const LAST_ROOM_KEY = 'hansard.last-room';
 
 export function App(): VNode {
   if (route()[0] === 'join') return <Join />;
@@ -71,9 +71,9 @@ export function App(): VNode {
       {callSettings.value && <CallOverlays />}
       <Palette />
       {creating.value && <NewRoom />}
-      {choosing.value && <AbsenceDialog />}
+      {pendingAvailability.value && <AbsenceDialog />}
       {organising.value && <OrganiseDialog what={organising.value} />}
-      {parted.value && <PartedDialog />}
+      {blockedPerson.value && <BlockedDialog />}
       {question.value && <QuestionDialog />}
       {reminding.value && <RemindDialog place={reminding.value} />}
       {shortcuts.value && <ShortcutsDialog />}
@@ -88,7 +88,7 @@ function Content(): VNode {
     // Deferred, because localStorage blocks on the disk and this write is not urgent.
     setTimeout(() => {
       try {
-        if (page === 'rooms') localStorage.setItem(LAST, id);
+        if (page === 'rooms') localStorage.setItem(LAST_ROOM_KEY, id);
       } catch {
         // If the disk is full, the next visit just starts in another room.
       }
@@ -124,7 +124,7 @@ function Content(): VNode {
     case 'cluster':
       return <Cluster />;
     case 'waits':
-      return <Waits />;
+      return <PendingPage />;
     default:
       return <Home />;
   }
@@ -133,10 +133,10 @@ function Content(): VNode {
 /** Redirects to the last opened room. On a phone, the room list is the start page instead. */
 function Home(): VNode {
   const known = rooms.value;
-  const last = localStorage.getItem(LAST);
+  const last = localStorage.getItem(LAST_ROOM_KEY);
   const next = known.find(({ id }) => id === last) ?? known.find(({ archived }) => !archived) ?? known[0];
   useEffect(() => {
-    if (next && !isNarrow()) go(`/rooms/${next.id}`, true);
+    if (next && !isNarrow()) navigate(`/rooms/${next.id}`, true);
   }, [next]);
   if (!roomsKnown.value || next) return <Loading />;
   return (
@@ -166,7 +166,7 @@ function Offline(): VNode {
           <Icon of={WifiOff} size={16} /> {t('offline', { waiting })}
         </p>
       )}
-      {office.value?.alone && link.value === 'up' && <OfficeAlone />}
+      {office.value?.alone && link.value === 'up' && <IsolationBanner />}
       {isOutdated.value && link.value === 'up' && (
         <p>
           {t('new-release')}{' '}
@@ -199,16 +199,16 @@ function Keys(): null {
       } else if (hasCommand(event) && event.key === '/') {
         event.preventDefault();
         shortcuts.value = !shortcuts.value;
-      } else if (event.key === '/' && canSearch.value && !isWriting(event.target)) {
+      } else if (event.key === '/' && canSearch.value && !isTyping(event.target)) {
         event.preventDefault();
-        go('/search');
+        navigate('/search');
         document.querySelector<HTMLElement>('.search-field input')?.focus();
       } else if (event.key === 'Escape' && event.shiftKey && !event.ctrlKey) {
         event.preventDefault();
-        markAllRead().catch(tell);
+        markAllRead().catch(showError);
       } else if (event.altKey && (event.key === 'ArrowDown' || event.key === 'ArrowUp') && !movesInText(event.target)) {
         event.preventDefault();
-        step(event.key === 'ArrowDown' ? 1 : -1, event.shiftKey);
+        openAdjacentRoom(event.key === 'ArrowDown' ? 1 : -1, event.shiftKey);
       }
     };
     addEventListener('keydown', key);
@@ -217,7 +217,7 @@ function Keys(): null {
   return null;
 }
 
-function isWriting(target: EventTarget | null): boolean {
+function isTyping(target: EventTarget | null): boolean {
   return (target as Element).matches('input, textarea, select') || document.querySelector('dialog[open]') !== null;
 }
 
@@ -227,9 +227,9 @@ function movesInText(target: EventTarget | null): boolean {
 }
 
 /** Opens the previous or next room in the sidebar. With `unread`, skips rooms without unread messages. */
-function step(by: 1 | -1, unread: boolean): void {
+function openAdjacentRoom(direction: 1 | -1, unread: boolean): void {
   const links = [...document.querySelectorAll<HTMLAnchorElement>(`.room-link${unread ? '.unread' : ''}`)];
   const at = links.findIndex(link => link.ariaCurrent === 'page');
-  const next = links.at(at < 0 ? 0 : (at + by) % links.length);
-  if (next) go(next.pathname);
+  const next = links.at(at < 0 ? 0 : (at + direction) % links.length);
+  if (next) navigate(next.pathname);
 }

@@ -16,7 +16,7 @@ import { t } from './words.ts';
 
 export function Browse(): VNode {
   const [rooms, setRooms] = useState<RoomJson[]>();
-  const [words, setWords] = useState('');
+  const [query, setQuery] = useState('');
   const [invited, setInvited] = useState<RoomJson[]>([]);
   useEffect(() => {
     publicRooms().then(setRooms, () => setRooms([]));
@@ -39,7 +39,7 @@ export function Browse(): VNode {
     ?.filter(({ id = '' }) => !roomOf(id).peek())
     .concat(own)
     .filter(({ archived = false }) => archived === inArchive)
-    .filter(({ name = '', topic = '' }) => matches(name, words) || matches(topic, words))
+    .filter(({ name = '', topic = '' }) => matches(name, query) || matches(topic, query))
     .sort((a, b) => Number(b.members) - Number(a.members));
   return (
     <Page title={t(inArchive ? 'archived-rooms' : 'browse')}>
@@ -60,8 +60,8 @@ export function Browse(): VNode {
             class="filter"
             aria-label={t('filter-rooms')}
             placeholder={t('filter-rooms')}
-            value={words}
-            onInput={event => setWords(event.currentTarget.value)}
+            value={query}
+            onInput={event => setQuery(event.currentTarget.value)}
           />
           <p>
             <a href={inArchive ? '/browse' : '/browse/archived'}>{t(inArchive ? 'browse' : 'archived-rooms')}</a>
@@ -73,7 +73,7 @@ export function Browse(): VNode {
               ))}
             </ul>
           ) : (
-            <Empty title={t('nothing-found')} text={words || inArchive ? '' : t('no-public-rooms')} />
+            <Empty title={t('nothing-found')} text={query || inArchive ? '' : t('no-public-rooms')} />
           )}
         </>
       ) : (

@@ -1,101 +1,105 @@
 // Drafts by room or thread. Each keystroke is saved to IndexedDB, one write at a time, and broadcast to other tabs.
 import { effect, signal } from '@preact/signals';
-import { type Draft, keepDraft, readDrafts } from '../shared/store.ts';
+import { type Draft, readDrafts, saveDraft } from '../shared/store.ts';
 import { me } from './session.ts';
 
-export type Writing = Omit<Draft, 'person' | 'place'>;
+export type DraftContent = Omit<Draft, 'person' | 'place'>;
 
-interface Told {
+interface DraftMessage {
   person: string;
   place: string;
-  writing?: Writing | undefined;
+  writing?: DraftContent | undefined;
 }
 
 /**
  * The sessionStorage key for drafts that are unsaved when the page unloads. Unlike IndexedDB, it writes synchronously.
  */
-const LEFT = 'hansard-drafts';
+const UNSAVED_KEY = 'hansard-drafts';
 
-const writings = new Map<string, Writing>();
-const waiting = new Set<string>();
-let isWriting = false;
+const drafts = new Map<string, DraftContent>();
+const dirty = new Set<string>();
+let isSaving = false;
 
 /** The places that have a draft, for the room list. */
 export const drafted = signal<ReadonlySet<string>>(new Set());
 /** Incremented when the stored drafts have been loaded. */
-export const draftsRead = signal(0);
+export const draftsLoaded = signal(0);
 /** Incremented when a draft changes for any reason other than typing in this tab. */
-export const refilled = signal(0);
+export const externalChanges = signal(0);
 
 /** Returns the draft key for editing a message, which is separate from the draft of a new message in the same place. */
-export const editIn = (place: string): string => `${place}#edit`;
+export const editKey = (place: string): string => `${place}#edit`;
 
 const tabs = new BroadcastChannel('hansard-drafts');
-tabs.onmessage = ({ data: { person, place, writing } }: MessageEvent<Told>) => {
+tabs.onmessage = ({ data: { person, place, writing } }: MessageEvent<DraftMessage>) => {
   if (person !== me.peek()) return;
-  if (writing) writings.set(place, writing);
-  else writings.delete(place);
-  show();
-  refilled.value++;
+  if (writing) drafts.set(place, writing);
+  else drafts.delete(place);
+  publishPlaces();
+  externalChanges.value++;
 };
 
 effect(() => {
   const person = me.value;
-  writings.clear();
+  drafts.clear();
   if (person) void read(person);
 });
 
 addEventListener('pagehide', () => {
-  if (!isWriting) return;
+  if (!isSaving) return;
   try {
-    sessionStorage.setItem(LEFT, JSON.stringify({ person: me.peek(), writings: [...writings] }));
+    sessionStorage.setItem(UNSAVED_KEY, JSON.stringify({ person: me.peek(), writings: [...drafts] }));
   } catch {
     // Both kinds of storage are unavailable.
   }
 });
 
 async function read(person: string): Promise<void> {
-  const left = JSON.parse(sessionStorage.getItem(LEFT) ?? '{}') as { person?: string; writings?: [string, Writing][] };
-  sessionStorage.removeItem(LEFT);
-  if (left.person === person) for (const [place, writing] of left.writings ?? []) setDraft(place, writing);
+  const unsaved = JSON.parse(sessionStorage.getItem(UNSAVED_KEY) ?? '{}') as {
+    person?: string;
+    writings?: [string, DraftContent][];
+  };
+  sessionStorage.removeItem(UNSAVED_KEY);
+  if (unsaved.person === person) for (const [place, writing] of unsaved.writings ?? []) setDraft(place, writing);
   for (const { place, person: _, ...writing } of await readDrafts(person).catch(() => []))
-    if (!writings.has(place)) writings.set(place, writing);
-  show();
-  draftsRead.value++;
+    if (!drafts.has(place)) drafts.set(place, writing);
+  publishPlaces();
+  draftsLoaded.value++;
 }
 
-export function draftOf(place: string): Writing {
-  return writings.get(place) ?? { text: '' };
+export function draftOf(place: string): DraftContent {
+  return drafts.get(place) ?? { text: '' };
 }
 
 /** Removes a draft from memory after its text has moved to the outbox. */
 export function endDraft(place: string): void {
-  if (!writings.delete(place)) return;
-  waiting.delete(place);
-  show();
-  tabs.postMessage({ person: me.peek(), place } satisfies Told);
+  if (!drafts.delete(place)) return;
+  dirty.delete(place);
+  publishPlaces();
+  tabs.postMessage({ person: me.peek(), place } satisfies DraftMessage);
 }
 
-export function setDraft(place: string, writing: Writing): void {
-  const before = writings.get(place);
+export function setDraft(place: string, writing: DraftContent): void {
+  const before = drafts.get(place);
   // An empty draft is kept during an edit, because the user may delete all text before retyping it.
-  const isAny = writing.text.trim().length > 0 || Boolean(writing.edits || writing.acknowledgeBy || writing.alsoToRoom);
-  if (isAny) writings.set(place, writing);
-  else writings.delete(place);
-  if (!before !== !isAny || before?.edits !== writing.edits) show();
-  tabs.postMessage({ person: me.peek(), place, writing: isAny ? writing : undefined } satisfies Told);
-  waiting.add(place);
-  if (!isWriting) void write();
+  const hasContent =
+    writing.text.trim().length > 0 || Boolean(writing.edits || writing.acknowledgeBy || writing.alsoToRoom);
+  if (hasContent) drafts.set(place, writing);
+  else drafts.delete(place);
+  if (!before !== !hasContent || before?.edits !== writing.edits) publishPlaces();
+  tabs.postMessage({ person: me.peek(), place, writing: hasContent ? writing : undefined } satisfies DraftMessage);
+  dirty.add(place);
+  if (!isSaving) void write();
 }
 
 /** Replaces a draft, and updates its input field. */
-export function putDraft(place: string, writing: Writing): void {
+export function putDraft(place: string, writing: DraftContent): void {
   setDraft(place, writing);
-  refilled.value++;
+  externalChanges.value++;
 }
 
 /** Prepends text to a draft, and updates its input field. */
-export function addToDraft(place: string, { text, chosen = [], acknowledgeBy }: Writing): void {
+export function addToDraft(place: string, { text, chosen = [], acknowledgeBy }: DraftContent): void {
   const draft = draftOf(place);
   const start = draft.text ? `${text.trimEnd()}\n\n` : text;
   const moved = (draft.chosen ?? []).map(({ id, from, to }) => ({
@@ -114,19 +118,19 @@ export function addToDraft(place: string, { text, chosen = [], acknowledgeBy }: 
 /** Discards a draft, and clears its input field. */
 export function dropDraft(place: string): void {
   setDraft(place, { text: '' });
-  refilled.value++;
+  externalChanges.value++;
 }
 
-function show(): void {
-  drafted.value = new Set(writings.keys());
+function publishPlaces(): void {
+  drafted.value = new Set(drafts.keys());
 }
 
 async function write(): Promise<void> {
-  isWriting = true;
-  for (const place of waiting) {
-    waiting.delete(place);
+  isSaving = true;
+  for (const place of dirty) {
+    dirty.delete(place);
     // If the write fails, the draft is lost only at the next reload.
-    await keepDraft({ person: me.peek(), place, ...draftOf(place) }).catch(() => undefined);
+    await saveDraft({ person: me.peek(), place, ...draftOf(place) }).catch(() => undefined);
   }
-  isWriting = false;
+  isSaving = false;
 }

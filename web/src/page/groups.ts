@@ -1,7 +1,7 @@
 // User groups, both company groups and custom groups. They can be mentioned like users.
 import { signal } from '@preact/signals';
 import type { CustomGroupJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
-import type { Named } from '../model/mentions.ts';
+import type { MentionTarget } from '../model/mentions.ts';
 import type { EventJson } from '../shared/news.ts';
 import { namedList, readAll } from './colleagues/lists.ts';
 import { me } from './session.ts';
@@ -11,8 +11,8 @@ export type Group = CustomGroupJson;
 
 const known = signal<ReadonlyMap<string, Group>>(new Map());
 /** Whether the current user is a member, by group id. Absent until checked. */
-const own = signal<ReadonlyMap<string, boolean>>(new Map());
-const asked = new Map<string, Promise<boolean>>();
+const memberships = signal<ReadonlyMap<string, boolean>>(new Map());
+const membershipChecks = new Map<string, Promise<boolean>>();
 /** Unknown group ids that already triggered a reload of the list, in case they had just been created. */
 const missed = new Set<string>();
 let isReading = false;
@@ -38,7 +38,7 @@ export const readGroups = async (): Promise<Group[]> => (await readAllGroups()).
 export const readMentionableGroups = async (): Promise<Group[]> => (await readAllGroups()).filter(isOffered);
 
 /** Returns the groups loaded so far, as mention targets. */
-export const namedGroups = (): Named[] =>
+export const namedGroups = (): MentionTarget[] =>
   [...known.peek().values()].filter(isOffered).map(({ id = '', name = '' }) => ({ id, name }));
 
 export const groupName = (id: string): string => known.value.get(id)?.name ?? '…';
@@ -49,7 +49,7 @@ export const readGroupMembers = (group: string): Promise<PersonJson[]> =>
   readAll('ListGroupMembers', 'people', { group });
 
 /** Returns the groups that an event mentions. Unknown groups are loaded, which re-renders the caller. */
-export function groupsOf({ mentionGroups = [] }: Pick<EventJson, 'mentionGroups'>): Named[] {
+export function groupsOf({ mentionGroups = [] }: Pick<EventJson, 'mentionGroups'>): MentionTarget[] {
   for (const id of mentionGroups.filter(id => !known.value.has(id))) {
     void readAllGroups(!isReading && !missed.has(id)).catch(() => undefined);
     missed.add(id);
@@ -60,31 +60,31 @@ export function groupsOf({ mentionGroups = [] }: Pick<EventJson, 'mentionGroups'
 }
 
 function isOwnGroup(id: string): boolean {
-  if (!own.value.has(id)) void askWhether(id);
-  return own.value.get(id) ?? false;
+  if (!memberships.value.has(id)) void checkMembership(id);
+  return memberships.value.get(id) ?? false;
 }
 
 /** Whether an event mentions the current user, directly, through a group, or by mentioning everyone. */
-export async function isToReader(event: EventJson): Promise<boolean> {
+export async function mentionsCurrentUser(event: EventJson): Promise<boolean> {
   if (event.mentionAll || event.mentions?.includes(me.peek())) return true;
-  return (await Promise.all((event.mentionGroups ?? []).map(askWhether))).includes(true);
+  return (await Promise.all((event.mentionGroups ?? []).map(checkMembership))).includes(true);
 }
 
-function askWhether(group: string): Promise<boolean> {
-  let answer = asked.get(group);
-  if (!answer) {
-    answer = readGroupMembers(group).then(
+function checkMembership(group: string): Promise<boolean> {
+  let check = membershipChecks.get(group);
+  if (!check) {
+    check = readGroupMembers(group).then(
       people => people.some(({ id }) => id === me.peek()),
       () => false,
     );
-    asked.set(group, answer);
-    void answer.then(is => {
-      own.value = new Map(own.peek()).set(group, is);
+    membershipChecks.set(group, check);
+    void check.then(isMember => {
+      memberships.value = new Map(memberships.peek()).set(group, isMember);
       // Do not cache custom groups: their members change at any time, and they are small enough to check on each
       // mention.
       const found = known.peek().get(group);
-      if (!found || found.creator) asked.delete(group);
+      if (!found || found.creator) membershipChecks.delete(group);
     });
   }
-  return answer;
+  return check;
 }

@@ -5,9 +5,9 @@ import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ListInboxResponseJson, MentionJson } from '../gen/hansard/v1/message_pb.ts';
 import { Excerpt } from './panel/pins.tsx';
-import { tell } from './room/actions.ts';
+import { showError } from './room/actions.ts';
 import { RoomTitle } from './room/title.tsx';
-import { asked, go } from './route.ts';
+import { navigate, queryParams } from './route.ts';
 import { hasLevel3 } from './server.ts';
 import { call, erased, isErased, request, roomOf, unreadInInbox } from './session.ts';
 import { Icon } from './ui/icon.tsx';
@@ -31,17 +31,17 @@ export function Inbox(): VNode {
   const [isIncomplete, setIncomplete] = useState(false);
   const method = hasLevel3.value ? 'MessageService/ListInbox' : 'MessageService/ListMentions';
   // Responses may arrive out of order, so use only the response to the latest request.
-  const lastAsked = useRef(0);
+  const latestRequest = useRef(0);
   const read = (pageToken: string): void => {
-    const turn = ++lastAsked.current;
+    const requestNumber = ++latestRequest.current;
     call<ListInboxResponseJson>(method, { pageSize: PAGE, pageToken }).then(
       ({ mentions = [], nextPageToken = '', incomplete = false }) => {
-        if (turn !== lastAsked.current) return;
+        if (requestNumber !== latestRequest.current) return;
         setIncomplete(incomplete);
         setFound(before => (pageToken ? [...(before ?? []), ...mentions] : mentions));
         setNext(nextPageToken);
       },
-      tell,
+      showError,
     );
   };
   const extras = writingExtras.value;
@@ -50,10 +50,10 @@ export function Inbox(): VNode {
   useSignalEffect(() => {
     if (erased.value.length) setFound(now => now?.filter(({ room, event }) => !isErased(room, event?.seq)));
   });
-  const onlyUnread = asked().has('unread');
-  const news = found?.filter(({ unread }) => unread) ?? [];
+  const onlyUnread = queryParams().has('unread');
+  const unreadItems = found?.filter(({ unread }) => unread) ?? [];
   const markAllRead = async (): Promise<void> => {
-    for (const one of news) await markRead(one);
+    for (const mention of unreadItems) await markRead(mention);
   };
   return (
     <Page title={t('inbox')}>
@@ -69,20 +69,20 @@ export function Inbox(): VNode {
               type="button"
               class="chip"
               aria-pressed={onlyUnread}
-              onClick={() => go(onlyUnread ? '/mentions' : '/mentions?unread', true)}
+              onClick={() => navigate(onlyUnread ? '/mentions' : '/mentions?unread', true)}
             >
               {t('inbox-only-unread')}
             </button>
-            {hasLevel3.value && news.length > 0 && (
-              <button type="button" class="chip" onClick={() => void markAllRead().catch(tell)}>
+            {hasLevel3.value && unreadItems.length > 0 && (
+              <button type="button" class="chip" onClick={() => void markAllRead().catch(showError)}>
                 {t('inbox-mark-read')}
               </button>
             )}
           </div>
-          {onlyUnread && !news.length && <p class="quiet">{t('inbox-all-read')}</p>}
+          {onlyUnread && !unreadItems.length && <p class="quiet">{t('inbox-all-read')}</p>}
           <ul class="excerpts">
-            {(onlyUnread ? news : found).map(one => {
-              const { room = '', event, unread, reply } = one;
+            {(onlyUnread ? unreadItems : found).map(mention => {
+              const { room = '', event, unread, reply } = mention;
               const known = roomOf(room).value;
               return (
                 event && (
@@ -96,7 +96,7 @@ export function Inbox(): VNode {
                   >
                     {event.threadSeq && extras && <extras.InReplyTo room={room} threadSeq={event.threadSeq} />}
                     {unread && hasLevel3.value && (
-                      <button type="button" class="link" onClick={() => void markRead(one).catch(tell)}>
+                      <button type="button" class="link" onClick={() => void markRead(mention).catch(showError)}>
                         <Icon of={Check} size={14} /> {t('mark-room-read')}
                       </button>
                     )}

@@ -4,18 +4,18 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { faultOf } from '../session/fault.ts';
 import { addPasskey, hasPasskeys } from './passkey.ts';
-import { tell } from './room/actions.ts';
+import { showError } from './room/actions.ts';
 import { textOf } from './room/open-room.ts';
-import { go } from './route.ts';
+import { navigate } from './route.ts';
 import { beginSignedIn } from './session.ts';
 import { Card } from './sign-in.tsx';
 import { Loading } from './ui/states.tsx';
-import { readWaysAtPublicName } from './ways.ts';
+import { readMethodsAtPublicOrigin } from './ways.ts';
 import { t } from './words.ts';
 
-const SHORTEST = 10;
+const MIN_PASSWORD_LENGTH = 10;
 
-interface Invited {
+interface Invitation {
   company?: string;
   name?: string;
   email?: string;
@@ -23,20 +23,20 @@ interface Invited {
 
 export function Join(): VNode {
   const [secret] = useState(() => location.hash.slice(1));
-  const [invited, setInvited] = useState<Invited>();
+  const [invited, setInvited] = useState<Invitation>();
   const [fault, setFault] = useState('');
   const [mayPasskey, setMayPasskey] = useState(false);
   const [byPasskey, setByPasskey] = useState(false);
   const headers = { authorization: `Bearer ${secret}`, 'content-type': 'application/json' };
   useEffect(() => {
     fetch('/v1/invitation', { headers }).then(
-      async answer => {
-        if (answer.ok) setInvited((await answer.json()) as Invited);
-        else setFault(await messageIn(answer));
+      async response => {
+        if (response.ok) setInvited((await response.json()) as Invitation);
+        else setFault(await messageIn(response));
       },
       () => setFault(t('no-network')),
     );
-    readWaysAtPublicName().then(
+    readMethodsAtPublicOrigin().then(
       ({ passkey = false }) => setMayPasskey(hasPasskeys && passkey),
       () => undefined,
     );
@@ -48,11 +48,11 @@ export function Join(): VNode {
     const [user_name, name, password] = ['user_name', 'name', 'password'].map(field => String(form.get(field) ?? ''));
     try {
       const body = JSON.stringify({ user_name, name, password });
-      const answer = await fetch('/v1/invitation', { method: 'POST', headers, body });
-      if (!answer.ok) return setFault(await messageIn(answer));
+      const response = await fetch('/v1/invitation', { method: 'POST', headers, body });
+      if (!response.ok) return setFault(await messageIn(response));
       const isMade = !byPasskey || (await makePasskey(user_name));
       beginSignedIn();
-      go(isMade ? '/' : '/settings', true);
+      navigate(isMade ? '/' : '/settings', true);
     } catch {
       setFault(t('no-network'));
     }
@@ -73,8 +73,14 @@ export function Join(): VNode {
         {!byPasskey && (
           <label>
             {t('password')}
-            <input name="password" type="password" required minlength={SHORTEST} autocomplete="new-password" />
-            <small>{t('password-hint', { characters: SHORTEST })}</small>
+            <input
+              name="password"
+              type="password"
+              required
+              minlength={MIN_PASSWORD_LENGTH}
+              autocomplete="new-password"
+            />
+            <small>{t('password-hint', { characters: MIN_PASSWORD_LENGTH })}</small>
           </label>
         )}
         {mayPasskey && (
@@ -101,11 +107,11 @@ async function makePasskey(label = ''): Promise<boolean> {
     await addPasskey(label);
     return true;
   } catch (error) {
-    tell(error);
+    showError(error);
     return false;
   }
 }
 
-async function messageIn(answer: Response): Promise<string> {
-  return textOf(faultOf(await answer.json().catch(() => undefined))) || t('sign-in-failed');
+async function messageIn(response: Response): Promise<string> {
+  return textOf(faultOf(await response.json().catch(() => undefined))) || t('sign-in-failed');
 }

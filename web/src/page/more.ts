@@ -1,9 +1,9 @@
 // The chunk with the pages and dialogs that are loaded on first use.
-import { learnWords } from './words.ts';
+import { loadTranslations } from './words.ts';
 
 export { AbsenceDialog } from './absence-dialog.tsx';
 export { Browse } from './browse.tsx';
-export { PartedDialog } from './contacts/parted-dialog.tsx';
+export { BlockedDialog } from './contacts/parted-dialog.tsx';
 export { Inbox } from './inbox.tsx';
 export { Join } from './join.tsx';
 export { NewRoom } from './new-room.tsx';
@@ -20,4 +20,4 @@ export { Search } from './search/search.tsx';
 export { Settings } from './settings/settings.tsx';
 export { ShortcutsDialog } from './shortcuts-dialog.tsx';
 
-await learnWords(import.meta.glob<string>('./more/words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./more/words/*.ftl', { query: '?raw', import: 'default' }));

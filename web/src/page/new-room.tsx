@@ -1,13 +1,13 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { RoomJson } from '../gen/hansard/v1/room_pb.ts';
-import { drawId } from '../shared/id.ts';
+import { generateId } from '../shared/id.ts';
 import { creating } from './creating.ts';
 import { HomeChoice } from './offices/lazy.ts';
-import { tell } from './room/actions.ts';
+import { showError } from './room/actions.ts';
 import { messageOf } from './room/open-room.ts';
 import { refuseTakenName } from './room-name.ts';
-import { go } from './route.ts';
+import { navigate } from './route.ts';
 import { hasLevel3 } from './server.ts';
 import { office, refresh, request } from './session.ts';
 import { Dialog } from './ui/dialog.tsx';
@@ -15,7 +15,7 @@ import { t } from './words.ts';
 
 export function NewRoom(): VNode {
   // Repeated submissions reuse the request id, so they create only one room.
-  const [requestId] = useState(() => drawId());
+  const [requestId] = useState(() => generateId());
   const [fault, setFault] = useState('');
   const [isPrivate, setPrivate] = useState(false);
   const close = (): void => {
@@ -29,10 +29,10 @@ export function NewRoom(): VNode {
       await refuseTakenName(name);
       const body = { requestId, name, topic, visibility, ...(form.has('home') ? { home: form.get('home') } : {}) };
       const { room } = await request<{ room: RoomJson }>('RoomService/CreateRoom', body);
-      if (form.has('shared')) await request('RoomService/ShareRoomHistory', { room: room.id }).catch(tell);
+      if (form.has('shared')) await request('RoomService/ShareRoomHistory', { room: room.id }).catch(showError);
       refresh();
       close();
-      go(`/rooms/${room.id}`);
+      navigate(`/rooms/${room.id}`);
     } catch (error) {
       setFault(messageOf(error));
     }

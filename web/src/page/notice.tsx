@@ -3,42 +3,42 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GetNoticeResponseJson } from '../gen/hansard/v1/audit_pb.ts';
 import { dateOf } from '../model/time.ts';
-import { drawId } from '../shared/id.ts';
+import { generateId } from '../shared/id.ts';
 import { messageOf } from './room/open-room.ts';
 import { begin, signOut } from './session.ts';
 import { Card } from './sign-in.tsx';
 import { Loading } from './ui/states.tsx';
 import { Text } from './ui/text.tsx';
-import { callAlone } from './ways.ts';
+import { callWithoutSession } from './ways.ts';
 import { t } from './words.ts';
 
 /** Routers learn of an acceptance within a second. */
-const AGAIN_MS = 500;
+const RETRY_MS = 500;
 
 export function Notice(): VNode {
-  const [asked, ask] = useState(0);
+  const [attempt, setAttempt] = useState(0);
   const [found, setFound] = useState<GetNoticeResponseJson>();
   const [fault, setFault] = useState('');
   useEffect(() => {
-    callAlone<GetNoticeResponseJson>('AuditService/GetNotice', {}).then(
-      answer => {
-        setFound(answer);
+    callWithoutSession<GetNoticeResponseJson>('AuditService/GetNotice', {}).then(
+      response => {
+        setFound(response);
         // The notice was accepted in another window, or withdrawn.
-        if (!answer.notice || answer.accepted) setTimeout(begin, AGAIN_MS);
+        if (!response.notice || response.accepted) setTimeout(begin, RETRY_MS);
       },
       error => setFault(messageOf(error)),
     );
-  }, [asked]);
+  }, [attempt]);
   const { version = '', text = '', published = '' } = found?.notice ?? {};
   const accept = async (): Promise<void> => {
     setFault('');
     try {
-      await callAlone('AuditService/AcceptNotice', { requestId: drawId(), version });
+      await callWithoutSession('AuditService/AcceptNotice', { requestId: generateId(), version });
       begin();
     } catch (error) {
       setFault(messageOf(error));
       // A newer notice may have been published.
-      ask(asked + 1);
+      setAttempt(attempt + 1);
     }
   };
   if (!found && !fault) return <Loading />;
@@ -58,7 +58,7 @@ export function Notice(): VNode {
           {fault}
         </p>
       )}
-      <button type="button" class="button primary" onClick={() => void (found ? accept() : ask(asked + 1))}>
+      <button type="button" class="button primary" onClick={() => void (found ? accept() : setAttempt(attempt + 1))}>
         {t(found ? 'notice-accept' : 'try-again')}
       </button>
       <button type="button" class="button" onClick={signOut}>

@@ -5,18 +5,18 @@ import type { ListThreadResponseJson, ListUnreadResponseJson } from '../gen/hans
 import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
 import { isQuiet, isWeekend } from '../model/quiet.ts';
 import { plainText } from '../model/text.ts';
-import { type EventJson, isTalk, type Room } from '../shared/news.ts';
-import { isToReader } from './groups.ts';
-import { reachOf } from './people.tsx';
+import { type EventJson, isDm, type Room } from '../shared/news.ts';
+import { mentionsCurrentUser } from './groups.ts';
+import { availabilityOf } from './people.tsx';
 import { preferences } from './preferences.ts';
 import { titleOf } from './room/title.tsx';
-import { go, route } from './route.ts';
+import { navigate, route } from './route.ts';
 import { hasLevel3 } from './server.ts';
-import { call, me, meet, notifyBy, personOf, roomOf } from './session.ts';
+import { call, loadPeople, me, personOf, roomOf, setNotificationHandlers } from './session.ts';
 import { nameOf } from './ui/name.ts';
 import { t } from './words.ts';
 
-const LONGEST = 160;
+const MAX_BODY_LENGTH = 160;
 
 export const canNotify = 'Notification' in window;
 /** iOS allows notifications only for pages that were added to the home screen. */
@@ -27,7 +27,7 @@ export const PUSH_KEY = 'hansard.push';
 let push: Promise<typeof import('./push/subscription.ts') | undefined> | undefined;
 
 /** Loads the Web Push code if notifications are or were enabled. Call this after the translations have loaded. */
-export function followPush(): void {
+export function initPush(): void {
   effect(() => {
     if (preferences.value.notify || localStorage.getItem(PUSH_KEY))
       push ??= import('./push/subscription.ts').catch(() => undefined);
@@ -38,44 +38,44 @@ export function followPush(): void {
 const isFirst = async (key: string, mark: number): Promise<boolean> =>
   (await push)?.claim(key, mark).catch(() => true) ?? true;
 
-notifyBy(notify, takeBack);
+setNotificationHandlers(notify, closeNotification);
 
 const mayNotify = (): boolean => canNotify && preferences.peek().notify && Notification.permission === 'granted';
 
 /** Shows a reminder, even in quiet hours or while busy, since the user chose its time. The tag deduplicates tabs. */
 export async function notifyOfReminder(body: string, tag: string, remindAt: number): Promise<void> {
   if (mayNotify() && (await isFirst('reminder', remindAt)))
-    await raise(t('reminder'), { body, tag, icon: '/icon-192.png', data: '/saved' });
+    await showNotification(t('reminder'), { body, tag, icon: '/icon-192.png', data: '/saved' });
 }
 
 /** Whether the user is busy or in quiet hours. */
 export function wantsQuiet(): boolean {
   const { quietFrom, quietTo, quietWeekends } = preferences.peek();
-  const isBusy = reachOf(personOf(me.peek()).peek(), undefined).word === 'busy';
+  const isBusy = availabilityOf(personOf(me.peek()).peek(), undefined).word === 'busy';
   return isBusy || isQuiet(quietFrom, quietTo) || (quietWeekends && isWeekend());
 }
 
 function notify(events: EventJson[]): void {
   const isUrgent = ({ room = '', mentionAll }: EventJson) =>
     mentionAll && roomOf(room).peek()?.peer && preferences.peek().takesUrgent;
-  for (const event of events) if (mayNotify() && (!wantsQuiet() || isUrgent(event))) void consider(event);
+  for (const event of events) if (mayNotify() && (!wantsQuiet() || isUrgent(event))) void notifyIfWanted(event);
 }
 
-async function consider(event: EventJson): Promise<void> {
-  if ((await isWanted(event)) && !isBeforeTheEyes(event)) await show(event);
+async function notifyIfWanted(event: EventJson): Promise<void> {
+  if ((await shouldNotify(event)) && !isInView(event)) await show(event);
 }
 
 /** Returns a room's notification setting. The default is all messages in DMs, and only mentions in other rooms. */
 export function notifyOf(room: Room | undefined): RoomNotifyJson {
   const { notify = 'ROOM_NOTIFY_UNSPECIFIED' } = room ?? {};
   if (notify !== 'ROOM_NOTIFY_UNSPECIFIED') return notify;
-  return room && isTalk(room) ? 'ROOM_NOTIFY_ALL' : 'ROOM_NOTIFY_MENTIONS';
+  return room && isDm(room) ? 'ROOM_NOTIFY_ALL' : 'ROOM_NOTIFY_MENTIONS';
 }
 
-async function isWanted(event: EventJson): Promise<boolean> {
-  const wanted = notifyOf(roomOf(event.room ?? '').peek());
-  if (wanted === 'ROOM_NOTIFY_ALL') return true;
-  return wanted === 'ROOM_NOTIFY_MENTIONS' && ((await isToReader(event)) || (await isOwnThread(event)));
+async function shouldNotify(event: EventJson): Promise<boolean> {
+  const setting = notifyOf(roomOf(event.room ?? '').peek());
+  if (setting === 'ROOM_NOTIFY_ALL') return true;
+  return setting === 'ROOM_NOTIFY_MENTIONS' && ((await mentionsCurrentUser(event)) || (await isOwnThread(event)));
 }
 
 const THREAD_PAGE = 200;
@@ -87,12 +87,12 @@ async function isOwnThread({ room = '', seq = '', threadSeq }: EventJson): Promi
     const { unread } = await call<ListUnreadResponseJson>('MessageService/ListUnread', { rooms: [room] });
     return unread?.[0]?.replySeqs?.includes(seq) ?? false;
   }
-  const wanted = { room, rootSeq: threadSeq, pageSize: THREAD_PAGE };
-  const { events = [] } = await call<ListThreadResponseJson>('MessageService/ListThread', wanted);
+  const body = { room, rootSeq: threadSeq, pageSize: THREAD_PAGE };
+  const { events = [] } = await call<ListThreadResponseJson>('MessageService/ListThread', body);
   return events.some(({ sender }) => sender === me.peek());
 }
 
-function isBeforeTheEyes(event: EventJson): boolean {
+function isInView(event: EventJson): boolean {
   return !document.hidden && document.hasFocus() && route()[1] === event.room;
 }
 
@@ -100,31 +100,37 @@ async function show(event: EventJson): Promise<void> {
   const id = event.room ?? '';
   const sender = event.sender ?? '';
   const room = roomOf(id).peek();
-  await meet([sender, ...(room?.peers ?? [])]);
-  const who = nameOf(personOf(sender).peek());
-  const title = room && !room.peer ? `${who} · ${titleOf(room)}` : who;
+  await loadPeople([sender, ...(room?.peers ?? [])]);
+  const senderName = nameOf(personOf(sender).peek());
+  const title = room && !room.peer ? `${senderName} · ${titleOf(room)}` : senderName;
   const options = {
     body: event.call
       ? t('notify-call')
-      : (plainText(event.text ?? '') || (event.files ?? []).map(({ name }) => name).join(', ')).slice(0, LONGEST),
+      : (plainText(event.text ?? '') || (event.files ?? []).map(({ name }) => name).join(', ')).slice(
+          0,
+          MAX_BODY_LENGTH,
+        ),
     // A notification replaces the room's previous notification, and alerts again.
     tag: id,
     renotify: true,
     icon: '/icon-192.png',
     data: event.threadSeq ? `/rooms/${id}/${event.seq}` : `/rooms/${id}`,
   };
-  if (await isFirst(id, Number(event.seq))) await raise(title, options);
+  if (await isFirst(id, Number(event.seq))) await showNotification(title, options);
 }
 
 /** Shows a notification. `data` is the path that a click opens. */
-async function raise(title: string, options: NotificationOptions & { tag: string; data: string }): Promise<void> {
+async function showNotification(
+  title: string,
+  options: NotificationOptions & { tag: string; data: string },
+): Promise<void> {
   const registration = await navigator.serviceWorker?.getRegistration();
   if (registration?.active) return registration.showNotification(title, options);
   const notification = new Notification(title, options);
   shown.set(options.tag, notification);
   notification.onclick = () => {
     window.focus();
-    go(options.data);
+    navigate(options.data);
     notification.close();
   };
 }
@@ -133,7 +139,7 @@ async function raise(title: string, options: NotificationOptions & { tag: string
 const shown = new Map<string, Notification>();
 
 /** Closes a room's notification after the room was read on this or another device. */
-export async function takeBack(tag: string): Promise<void> {
+export async function closeNotification(tag: string): Promise<void> {
   shown.get(tag)?.close();
   shown.delete(tag);
   const registration = await navigator.serviceWorker?.getRegistration();
@@ -142,5 +148,5 @@ export async function takeBack(tag: string): Promise<void> {
 
 // The user clicked a notification of the service worker.
 navigator.serviceWorker?.addEventListener('message', ({ data }: MessageEvent<{ go?: string }>) => {
-  if (data.go) go(data.go);
+  if (data.go) navigate(data.go);
 });

@@ -9,29 +9,29 @@ import { personOf, presenceOf, rereadPerson } from './session.ts';
 import { nameOf } from './ui/name.ts';
 import { t } from './words.ts';
 
-const WORDS: Record<string, string> = {
+const STATUS_IDS: Record<string, string> = {
   AVAILABILITY_AVAILABLE: 'available',
   AVAILABILITY_BUSY: 'busy',
   AVAILABILITY_AWAY: 'away',
 };
 
 /** Returns a user's availability. A stored absence takes precedence over presence, since it outlives the session. */
-export function reachOf(
+export function availabilityOf(
   person: PersonJson | undefined,
   presence: string | undefined,
 ): { word: string; until: number; note: string } {
   const { availability = '', until = '', note = '' } = absenceAt(person?.absence, clusterNow()) ?? {};
   const end = Date.parse(until) || 0;
-  const isKept = availability in WORDS && availability !== 'AVAILABILITY_AVAILABLE';
-  if (isKept) return { word: WORDS[availability] ?? '', until: end, note };
-  return { word: WORDS[presence ?? ''] ?? '', until: 0, note: '' };
+  const isAbsent = availability in STATUS_IDS && availability !== 'AVAILABILITY_AVAILABLE';
+  if (isAbsent) return { word: STATUS_IDS[availability] ?? '', until: end, note };
+  return { word: STATUS_IDS[presence ?? ''] ?? '', until: 0, note: '' };
 }
 
 /** The summary in a DM's header, with the facts that are useful before writing to the other user. */
 export function PersonSummary({ id }: { id: string }): VNode {
   useEffect(() => rereadPerson(id), [id]);
   const person = personOf(id).value;
-  const { word, until, note } = reachOf(person, presenceOf(id).value?.availability);
+  const { word, until, note } = availabilityOf(person, presenceOf(id).value?.availability);
   const time = useLocalTime(person?.timeZone ?? '');
   const parts = [
     // A phone shows little more than the first part. An absence is also shown above the composer.
@@ -47,19 +47,19 @@ export function PersonSummary({ id }: { id: string }): VNode {
 /** Tells the writer that the recipient is away or busy. */
 export function Absent({ id }: { id: string }): VNode | null {
   const person = personOf(id).value;
-  const { word, until, note } = reachOf(person, undefined);
+  const { word, until, note } = availabilityOf(person, undefined);
   if (!word) return null;
-  const how = until ? t('until', { word: t(word), time: dayAndTimeOf(until) }) : t(word);
-  return <>{[`${nameOf(person)}: ${how}`, note].filter(Boolean).join(' · ')}</>;
+  const status = until ? t('until', { word: t(word), time: dayAndTimeOf(until) }) : t(word);
+  return <>{[`${nameOf(person)}: ${status}`, note].filter(Boolean).join(' · ')}</>;
 }
 
 const MINUTE_MS = 60_000;
 
 /** Returns another user's local time, or an empty string if they are in the same time zone. */
 export function useLocalTime(timeZone: string): string {
-  const [, look] = useState(0);
+  const [, rerender] = useState(0);
   useEffect(() => {
-    const next = setInterval(() => look(Date.now()), MINUTE_MS);
+    const next = setInterval(() => rerender(Date.now()), MINUTE_MS);
     return () => clearInterval(next);
   }, []);
   const isOther = timeZone && timeZone !== Intl.DateTimeFormat().resolvedOptions().timeZone;

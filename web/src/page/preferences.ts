@@ -58,13 +58,13 @@ export const preferences = signal(read());
 /** Changes made in this tab that are not saved to the account yet. */
 export const unsynced = signal<Partial<Preferences> | undefined>(undefined);
 
-export function prefer(change: Partial<Preferences>): void {
-  adopt(change);
-  if (Object.keys(shared(change)).length) unsynced.value = { ...unsynced.peek(), ...shared(change) };
+export function setPreferences(change: Partial<Preferences>): void {
+  applyPreferences(change);
+  if (Object.keys(syncedPart(change)).length) unsynced.value = { ...unsynced.peek(), ...syncedPart(change) };
 }
 
 /** Applies preferences locally, without saving them to the account. */
-export function adopt(change: Partial<Preferences>): void {
+export function applyPreferences(change: Partial<Preferences>): void {
   preferences.value = { ...preferences.peek(), ...change };
   try {
     localStorage.setItem(KEY, JSON.stringify(preferences.peek()));
@@ -74,22 +74,22 @@ export function adopt(change: Partial<Preferences>): void {
 }
 
 /** Adds an id to one of the lists, or removes it. */
-export function toggle(list: 'favourites' | 'folded', one: string): void {
-  const now = preferences.peek()[list];
-  prefer({ [list]: now.includes(one) ? now.filter(other => other !== one) : [...now, one] });
+export function toggle(list: 'favourites' | 'folded', id: string): void {
+  const current = preferences.peek()[list];
+  setPreferences({ [list]: current.includes(id) ? current.filter(other => other !== id) : [...current, id] });
 }
 
 /** Resets the preferences when the user changes. Reloads if the page was loaded in the previous user's language. */
-export function preferAs(person: string): void {
+export function switchPreferencesTo(person: string): void {
   const { person: before, language } = preferences.peek();
   if (person === before) return;
   unsynced.value = undefined;
-  adopt({ ...(before ? DEFAULTS : {}), person });
+  applyPreferences({ ...(before ? DEFAULTS : {}), person });
   if (before && language) location.reload();
 }
 
 /** Returns the preferences that sync to other devices. Each browser asks for notification permission separately. */
-export function shared(all: Partial<Preferences>): Partial<Preferences> {
+export function syncedPart(all: Partial<Preferences>): Partial<Preferences> {
   const { notify: _, askedToNotify: __, person: ___, ...others } = all;
   return others;
 }

@@ -5,16 +5,16 @@ import { Dialog } from './ui/dialog.tsx';
 import { t } from './words.ts';
 
 export function QuestionDialog(): VNode | null {
-  const asked = question.value;
-  if (!asked) return null;
+  const current = question.value;
+  if (!current) return null;
   return (
-    <Dialog title={t('go-on-title')} onClose={() => asked.answer(false)}>
-      <p>{asked.note || t('confirm-why')}</p>
+    <Dialog title={t('go-on-title')} onClose={() => current.answer(false)}>
+      <p>{current.note || t('confirm-why')}</p>
       <footer>
-        <button type="button" class="button" onClick={() => asked.answer(false)}>
+        <button type="button" class="button" onClick={() => current.answer(false)}>
           {t('cancel')}
         </button>
-        <button type="button" class="button primary" onClick={() => asked.answer(true)}>
+        <button type="button" class="button primary" onClick={() => current.answer(true)}>
           {t('go-on')}
         </button>
       </footer>

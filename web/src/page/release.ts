@@ -5,14 +5,14 @@ import { link } from './session.ts';
 /** Whether the routers serve a different release from this page's. */
 export const isOutdated = signal(false);
 
-const own = document.querySelector<HTMLScriptElement>('script[type=module][src]')?.src ?? '';
+const ownScriptUrl = document.querySelector<HTMLScriptElement>('script[type=module][src]')?.src ?? '';
 
-export async function lookForRelease(): Promise<void> {
-  if (!import.meta.env.PROD || !own) return;
+export async function checkForNewRelease(): Promise<void> {
+  if (!import.meta.env.PROD || !ownScriptUrl) return;
   try {
     // This URL is not in the service worker's cache, so the request reaches a router.
-    const answer = await fetch('/?release', { cache: 'no-cache', headers: { accept: 'text/html' } });
-    if (answer.ok) isOutdated.value = !(await answer.text()).includes(new URL(own).pathname);
+    const response = await fetch('/?release', { cache: 'no-cache', headers: { accept: 'text/html' } });
+    if (response.ok) isOutdated.value = !(await response.text()).includes(new URL(ownScriptUrl).pathname);
   } catch {
     // The check runs again after the next reconnect.
   }
@@ -21,9 +21,9 @@ export async function lookForRelease(): Promise<void> {
 // An upgrade ends a router's sessions, so check after each reconnect.
 let sessions = 0;
 effect(() => {
-  if (link.value === 'up' && sessions++) void lookForRelease();
+  if (link.value === 'up' && sessions++) void checkForNewRelease();
 });
 
 /** Whether an error is a browser's report that a chunk could not be loaded. */
-export const isMissingPart = (error: unknown): boolean =>
+export const isChunkLoadError = (error: unknown): boolean =>
   error instanceof TypeError && /module/i.test(error.message) && /import|load|fetch/i.test(error.message);

@@ -1,7 +1,7 @@
 const FRESH_MS = 60_000;
 
 /** Wraps `read` so that its result is cached for a minute. Failures are not cached. */
-export function remembered<Item>(read: () => Promise<Item[]>): () => Promise<Item[]> {
+export function cachedList<Item>(read: () => Promise<Item[]>): () => Promise<Item[]> {
   let known: Promise<Item[]> | undefined;
   let since = 0;
   return () => {

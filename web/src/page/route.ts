@@ -1,28 +1,28 @@
 // Routing by URL (/rooms/ID, /rooms/ID/SEQ, /search?text=…), so that every view has a link and Back and Forward work.
 import { signal } from '@preact/signals';
 
-const here = (): string => location.pathname + location.search;
-const current = signal(here());
+const currentUrl = (): string => location.pathname + location.search;
+const current = signal(currentUrl());
 /** The current history entry belongs to an overlay that has been closed, so Back would seem to do nothing. */
 let isLeftOver = false;
 /** The close functions of the open overlays, topmost last. They share one history entry. */
-let covers: (() => void)[] = [];
+let overlays: (() => void)[] = [];
 addEventListener('popstate', () => {
   if (isLeftOver) history.back();
   isLeftOver = false;
-  covers.pop()?.();
-  if (covers.length) history.pushState({ covers: true }, '');
-  current.value = here();
+  overlays.pop()?.();
+  if (overlays.length) history.pushState({ covers: true }, '');
+  current.value = currentUrl();
 });
 
 /** Makes Back close an overlay, as users expect on a phone. Returns a function to call once the overlay has closed. */
 export function closeOnBack(close: () => void): () => void {
   if (!history.state?.covers) history.pushState({ covers: true }, '');
   isLeftOver = false;
-  covers.push(close);
+  overlays.push(close);
   return () => {
-    covers = covers.filter(other => other !== close);
-    isLeftOver = !covers.length && Boolean(history.state?.covers);
+    overlays = overlays.filter(other => other !== close);
+    isLeftOver = !overlays.length && Boolean(history.state?.covers);
   };
 }
 
@@ -32,19 +32,19 @@ export function route(): string[] {
 }
 
 /** Returns the URL's query parameters. */
-export function asked(): URLSearchParams {
+export function queryParams(): URLSearchParams {
   return new URLSearchParams(current.value.split('?')[1]);
 }
 
 /** Incremented when the user follows a link to the current URL, since they may have scrolled away from its target. */
 export const revisits = signal(0);
 
-export function go(path: string, instead = false): void {
-  if (path === here()) {
+export function navigate(path: string, replace = false): void {
+  if (path === currentUrl()) {
     revisits.value++;
     return;
   }
-  history[instead || history.state?.covers ? 'replaceState' : 'pushState'](null, '', path);
+  history[replace || history.state?.covers ? 'replaceState' : 'pushState'](null, '', path);
   isLeftOver = false;
   current.value = path;
 }
@@ -56,5 +56,5 @@ export function followLinks(event: MouseEvent): void {
   if (!link || !isPlain || link.target || link.origin !== location.origin || event.defaultPrevented) return;
   if (link.pathname.startsWith('/v1/') || link.hash) return;
   event.preventDefault();
-  go(link.pathname + link.search);
+  navigate(link.pathname + link.search);
 }

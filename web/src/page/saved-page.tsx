@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { dayAndTimeOf, timeOf } from '../model/time.ts';
 import { clusterNow } from '../shared/clock.ts';
 import { Excerpt } from './panel/pins.tsx';
-import { tell } from './room/actions.ts';
+import { showError } from './room/actions.ts';
 import { messageOf } from './room/open-room.ts';
 import { titleOf } from './room/title.tsx';
 import {
@@ -28,7 +28,7 @@ import { Dialog } from './ui/dialog.tsx';
 import { Icon } from './ui/icon.tsx';
 import { Page } from './ui/page.tsx';
 import { Empty, Loading } from './ui/states.tsx';
-import { say } from './ui/toast.tsx';
+import { showToast } from './ui/toast.tsx';
 import { t } from './words.ts';
 import { Unacknowledged } from './writing/lazy.ts';
 
@@ -39,8 +39,8 @@ const EVENING = 18;
 export function SavedPage(): VNode {
   // Reload, because messages may have been edited, and their availability depends on room membership.
   useEffect(() => void readSaved(), [rooms.value.length]);
-  const first = new Set(due.value.map(keyOf));
-  const all = saved.value && [...due.value, ...saved.value.filter(one => !first.has(keyOf(one)))];
+  const dueKeys = new Set(due.value.map(keyOf));
+  const all = saved.value && [...due.value, ...saved.value.filter(message => !dueKeys.has(keyOf(message)))];
   return (
     <Page title={t('saved-messages')}>
       {/* Read confirmation reminders link to this page. */}
@@ -54,8 +54,8 @@ export function SavedPage(): VNode {
       )}
       {all?.length ? (
         <ul class="excerpts">
-          {all.map(one => (
-            <Item key={keyOf(one)} one={one} isDue={first.has(keyOf(one))} />
+          {all.map(message => (
+            <Item key={keyOf(message)} message={message} isDue={dueKeys.has(keyOf(message))} />
           ))}
         </ul>
       ) : (
@@ -65,19 +65,19 @@ export function SavedPage(): VNode {
   );
 }
 
-function Item({ one, isDue }: { one: Saved; isDue: boolean }): VNode {
-  const { room, event, remindAt } = one;
+function Item({ message, isDue }: { message: Saved; isDue: boolean }): VNode {
+  const { room, event, remindAt } = message;
   const known = roomOf(room).value;
   const where = known && (known.peer ? t('direct-talk') : titleOf(known));
   const clear = ({ currentTarget }: MouseEvent): void => {
     // Move the focus, because this button is about to be removed.
     ((currentTarget as Element).previousElementSibling as HTMLElement | null)?.focus();
-    save(one).catch(tell);
+    save(message).catch(showError);
   };
   const remove = ({ currentTarget }: MouseEvent): void => {
     const item = (currentTarget as Element).closest('li');
     (item?.nextElementSibling ?? item?.previousElementSibling)?.querySelector<HTMLElement>('a, button')?.focus();
-    unsave(one).then(() => say(t('unsaved')), tell);
+    unsave(message).then(() => showToast(t('unsaved')), showError);
   };
   const footer = (
     <footer class="saved-tools">
@@ -87,7 +87,7 @@ function Item({ one, isDue }: { one: Saved; isDue: boolean }): VNode {
         </p>
       )}
       {event && (
-        <button type="button" class="link" onClick={() => (reminding.value = one)}>
+        <button type="button" class="link" onClick={() => (reminding.value = message)}>
           <Icon of={AlarmClock} size={14} /> {t(remindAt ? 'change-reminder' : 'remind-me')}
         </button>
       )}
@@ -115,7 +115,7 @@ function Item({ one, isDue }: { one: Saved; isDue: boolean }): VNode {
 }
 
 /** Returns the common reminder times, in the user's time zone. */
-function usualTimes(): [word: string, time: Date][] {
+function presetTimes(): [word: string, time: Date][] {
   const now = new Date(clusterNow());
   const at = (days: number, hour: number): Date =>
     new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, hour);
@@ -149,7 +149,7 @@ export function RemindDialog({ place }: { place: Place }): VNode {
     try {
       await save(place, time);
       close();
-      say(t('reminder-at', { time: dayAndTimeOf(time.getTime()) }));
+      showToast(t('reminder-at', { time: dayAndTimeOf(time.getTime()) }));
     } catch (error) {
       setFault(messageOf(error));
       setBusy(false);
@@ -160,14 +160,14 @@ export function RemindDialog({ place }: { place: Place }): VNode {
     void remind(new Date(String(new FormData(event.currentTarget as HTMLFormElement).get('time'))));
   };
   // Compute the time again, because the dialog may have been open for a while.
-  const choose = (word: string): void => void remind(new Map(usualTimes()).get(word) ?? new Date(0));
+  const choose = (messageId: string): void => void remind(new Map(presetTimes()).get(messageId) ?? new Date(0));
   return (
     <Dialog title={t('reminder')} onClose={close}>
       <form class="fields" onSubmit={submit} noValidate>
         <div class="usual-times">
-          {usualTimes().map(([word, time], at) => (
-            <button key={word} type="button" class="button" autofocus={at === 0} onClick={() => choose(word)}>
-              {t(word)} <small>{timeOf(time.getTime())}</small>
+          {presetTimes().map(([messageId, time], at) => (
+            <button key={messageId} type="button" class="button" autofocus={at === 0} onClick={() => choose(messageId)}>
+              {t(messageId)} <small>{timeOf(time.getTime())}</small>
             </button>
           ))}
         </div>

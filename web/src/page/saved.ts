@@ -1,17 +1,17 @@
 // The user's saved messages and their reminders.
 import { computed, effect, signal, untracked } from '@preact/signals';
 import type { ListSavedResponseJson } from '../gen/hansard/v1/message_pb.ts';
-import { askTime, clusterNow } from '../shared/clock.ts';
+import { clusterNow, ensureClockSynced } from '../shared/clock.ts';
 import type { EventJson } from '../shared/news.ts';
-import { notifyOfReminder, takeBack } from './notify.ts';
+import { closeNotification, notifyOfReminder } from './notify.ts';
 import { messageOf } from './room/open-room.ts';
 import { call, erased, isErased, link, me, request, savedChanges } from './session.ts';
-import { say } from './ui/toast.tsx';
+import { showToast } from './ui/toast.tsx';
 import { t } from './words.ts';
 
 const PAGE = 1000;
 /** The longest timer used. Timers pause while a laptop sleeps, and fire immediately if longer than 24 days. */
-const LOOK_MS = 15_000;
+const MAX_TIMER_MS = 15_000;
 
 export interface Place {
   room: string;
@@ -35,7 +35,7 @@ export const due = signal<readonly Saved[]>([]);
 export const reminding = signal<Place | undefined>(undefined);
 
 export const keyOf = ({ room, seq }: Place): string => `${room}/${seq}`;
-const byKey = computed(() => new Map(saved.value?.map(one => [keyOf(one), one])));
+const byKey = computed(() => new Map(saved.value?.map(item => [keyOf(item), item])));
 export const savedAt = (place: Place): Saved | undefined => byKey.value.get(keyOf(place));
 
 /** Saves a message. Without `remindAt`, clears its reminder. The worker notifies all pages, including this page. */
@@ -56,11 +56,11 @@ export async function readSaved(): Promise<void> {
   if (isReading) return;
   isReading = true;
   // A wrong local clock would make the wrong reminders due.
-  await askTime();
+  await ensureClockSynced();
   while (isStale && me.peek()) {
     isStale = false;
     try {
-      learn(await readPages());
+      setSaved(await readPages());
       savedFault.value = '';
     } catch (error) {
       savedFault.value = messageOf(error);
@@ -81,39 +81,39 @@ async function readPages(): Promise<Saved[]> {
   return [...all.values()];
 }
 
-function learn(list: Saved[] | undefined): void {
+function setSaved(list: Saved[] | undefined): void {
   // Reminders that are already due on page load are counted in the sidebar, but not announced on every reload.
-  const isNews = saved.peek() !== undefined;
+  const shouldAnnounce = saved.peek() !== undefined;
   saved.value = list;
-  lookAtClock(isNews);
+  updateDue(shouldAnnounce);
 }
 
-const tagOf = (one: Saved): string => `${keyOf(one)} ${one.remindAt}`;
+const tagOf = (item: Saved): string => `${keyOf(item)} ${item.remindAt}`;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-function lookAtClock(isNews = true): void {
+function updateDue(shouldAnnounce = true): void {
   const now = clusterNow();
   const timed = (saved.peek() ?? []).filter(({ remindAt }) => remindAt).sort((a, b) => a.remindAt - b.remindAt);
-  const come = timed.filter(({ remindAt }) => remindAt <= now);
-  const next = timed[come.length];
+  const dueNow = timed.filter(({ remindAt }) => remindAt <= now);
+  const next = timed[dueNow.length];
   clearTimeout(timer);
-  if (next) timer = setTimeout(() => lookAtClock(), Math.min(next.remindAt - now, LOOK_MS));
+  if (next) timer = setTimeout(() => updateDue(), Math.min(next.remindAt - now, MAX_TIMER_MS));
 
-  const [before, after] = [due.peek().map(tagOf), come.map(tagOf)];
-  if (come.length !== before.length || come.some((one, at) => one !== due.peek()[at])) due.value = come;
-  for (const tag of before) if (!after.includes(tag)) void takeBack(tag);
+  const [before, after] = [due.peek().map(tagOf), dueNow.map(tagOf)];
+  if (dueNow.length !== before.length || dueNow.some((item, at) => item !== due.peek()[at])) due.value = dueNow;
+  for (const tag of before) if (!after.includes(tag)) void closeNotification(tag);
   const fresh = after.findLast(tag => !before.includes(tag));
-  if (!fresh || !isNews) return;
-  const text = t('reminders-due', { due: come.length });
-  say(text);
-  void notifyOfReminder(text, fresh, come.at(-1)?.remindAt ?? 0);
+  if (!fresh || !shouldAnnounce) return;
+  const text = t('reminders-due', { due: dueNow.length });
+  showToast(text);
+  void notifyOfReminder(text, fresh, dueNow.at(-1)?.remindAt ?? 0);
 }
 
 /** The value of `savedChanges` at the last read. A reconnect does not by itself cause a read. */
 let changesRead = 0;
 
 effect(() => {
-  if (!me.value) untracked(() => learn(undefined));
+  if (!me.value) untracked(() => setSaved(undefined));
   else if (link.value === 'up' && changesRead !== savedChanges.value) {
     changesRead = savedChanges.value;
     void readSaved();
@@ -122,9 +122,11 @@ effect(() => {
 
 effect(() => {
   if (!erased.value.length || !saved.peek()?.some(({ room, seq }) => isErased(room, seq))) return;
-  untracked(() => learn(saved.peek()?.map(one => (isErased(one.room, one.seq) ? { ...one, event: undefined } : one))));
+  untracked(() =>
+    setSaved(saved.peek()?.map(item => (isErased(item.room, item.seq) ? { ...item, event: undefined } : item))),
+  );
   // A response in flight may still contain the erased messages.
   void readSaved();
 });
 
-for (const change of ['visibilitychange', 'focus']) addEventListener(change, () => lookAtClock());
+for (const change of ['visibilitychange', 'focus']) addEventListener(change, () => updateDue());

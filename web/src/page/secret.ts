@@ -7,7 +7,7 @@ export interface Secret {
   hash: string;
 }
 
-export async function drawSecret(): Promise<Secret> {
+export async function generateSecret(): Promise<Secret> {
   const bytes = crypto.getRandomValues(new Uint8Array(32));
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
   const plain = base64(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
@@ -19,4 +19,4 @@ function base64(bytes: Uint8Array): string {
 }
 
 /** Web Crypto is available only over HTTPS and on localhost. */
-export const canDraw = crypto.subtle !== undefined;
+export const canGenerateSecrets = crypto.subtle !== undefined;

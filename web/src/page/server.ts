@@ -3,19 +3,19 @@ import { computed, effect, signal } from '@preact/signals';
 import type { GetAccountResponseJson } from '../gen/hansard/v1/account_pb.ts';
 import type { ListScopesResponseJson } from '../gen/hansard/v1/audit_pb.ts';
 import type { ExplainPolicyResponseJson } from '../gen/hansard/v1/policy_pb.ts';
-import { isPassing, Refused } from '../session/fault.ts';
-import { learnTime } from '../shared/clock.ts';
-import { call, callOnce, learnPeople, level, link, me } from './session.ts';
+import { isRetryable, Refused } from '../session/fault.ts';
+import { syncClock } from '../shared/clock.ts';
+import { cachePeople, call, callOnce, level, link, me } from './session.ts';
 
 export const isOperator = signal(false);
 /** Threads, mentions and pins, which need feature level 2. */
-export const canTalk = signal(false);
+export const hasLevel2 = signal(false);
 /** Group DMs, the inbox, scheduled messages and the other features of level 3. */
 export const hasLevel3 = signal(false);
 /** The cluster has search, though it may be unavailable at the moment. */
 export const canSearch = signal(false);
 /** The maximum file size in bytes. 0 if the cluster has no file store. */
-export const mostBytes = signal(0);
+export const maxFileBytes = signal(0);
 /** Whether the user is a records officer, who manages legal holds, retention and scopes. */
 export const isOfficer = signal(false);
 /** Whether the user has access to the compliance pages. */
@@ -30,7 +30,7 @@ const isLevel1 = computed(() => level.value === 1);
 effect(() => {
   if (link.value !== 'up') return;
   for (const [feature, since, probe] of [
-    [canTalk, 2, 'ListMentions'],
+    [hasLevel2, 2, 'ListMentions'],
     [hasLevel3, 3, 'ListInbox'],
   ] as const) {
     if (level.value) feature.value = level.value >= since;
@@ -49,9 +49,9 @@ effect(() => {
   isLevel1.value;
   void readAccount();
   fetch('/v1/files', { method: 'OPTIONS' }).then(
-    answer => {
-      learnTime(answer);
-      mostBytes.value = Number(answer.headers.get('tus-max-size'));
+    response => {
+      syncClock(response);
+      maxFileBytes.value = Number(response.headers.get('tus-max-size'));
     },
     () => undefined,
   );
@@ -62,7 +62,7 @@ effect(() => {
       canSearch.value = true;
     },
     (error: unknown) => {
-      canSearch.value = error instanceof Refused && isPassing(error.fault);
+      canSearch.value = error instanceof Refused && isRetryable(error.fault);
     },
   );
 });
@@ -70,7 +70,7 @@ effect(() => {
 export async function readAccount(): Promise<void> {
   try {
     const found = await call<GetAccountResponseJson>('AccountService/GetAccount', {});
-    if (found.person) learnPeople([found.person]);
+    if (found.person) cachePeople([found.person]);
     account.value = found;
     isOperator.value = found.operator ?? false;
     isOfficer.value = isOperator.value || (found.person?.recordsOfficer ?? false);

@@ -1,25 +1,25 @@
 // The page's side of the session: turns the worker's updates into signals, and sends the user's actions to the worker.
 import { batch, computed, effect, type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
-import { hasNews, inboxCount, isForReader, standsFirst } from '../model/sidebar.ts';
+import { belongsInUnread, inboxCount, isHighlighted, needsAttention } from '../model/sidebar.ts';
 import type { Fault } from '../session/fault.ts';
 import { CONFIRM, Refused } from '../session/fault.ts';
-import { drawId } from '../shared/id.ts';
+import { generateId } from '../shared/id.ts';
 import type {
   EventJson,
   GapJson,
   LinkState,
-  News,
   Presence,
   Room,
   SentFile,
   ToPage,
   ToWorker,
   Unsent,
+  Update,
 } from '../shared/news.ts';
 import type { ProvisionalMark } from '../shared/provisional.ts';
-import { keepPeople, keepUnsent, readPeople as readKeptPeople } from '../shared/store.ts';
-import { SELDOM_MS, whileActive } from './activity.ts';
+import { addUnsent, readPeople as readCachedPeople, savePeople } from '../shared/store.ts';
+import { SLOW_POLL_MS, whileActive } from './activity.ts';
 import { route } from './route.ts';
 import { sessionWorker } from './trusted.ts';
 
@@ -30,12 +30,12 @@ export const signInFault = signal<Fault | undefined>(undefined);
 export const me = signal('');
 /** The cluster's feature level; 0 if the router does not report it. */
 export const level = signal(0);
-export const office = signal<News['office']>(undefined);
-const kept = signal<Unsent[]>([]);
+export const office = signal<Update['office']>(undefined);
+const outbox = signal<Unsent[]>([]);
 /** Changes that the worker's outbox has not accepted yet. */
-const written = signal<Unsent[]>([]);
+const storing = signal<Unsent[]>([]);
 /** The user's changes that are not committed yet. */
-export const unsent = computed(() => [...kept.value, ...written.value]);
+export const unsent = computed(() => [...outbox.value, ...storing.value]);
 /** The user's acknowledged changes that have no off-site copy yet. */
 export const provisional = signal<ProvisionalMark[]>([]);
 
@@ -94,49 +94,49 @@ export const incomingCall = signal<EventJson | undefined>(undefined);
 /** The users who are typing, by room. */
 export const typing = signal<ReadonlyMap<string, readonly string[]>>(new Map());
 
-function isTyping(room: string, person: string, is: boolean): void {
-  const now = new Map(typing.peek());
-  const others = (now.get(room) ?? []).filter(other => other !== person);
-  now.set(room, is ? [...others, person] : others);
-  typing.value = now;
+function setTyping(room: string, person: string, isActive: boolean): void {
+  const next = new Map(typing.peek());
+  const others = (next.get(room) ?? []).filter(other => other !== person);
+  next.set(room, isActive ? [...others, person] : others);
+  typing.value = next;
 }
 
 const typingEnds = new Map<string, ReturnType<typeof setTimeout>>();
-function heardTyping(room: string, person: string): void {
+function onTyping(room: string, person: string): void {
   const key = `${room} ${person}`;
   clearTimeout(typingEnds.get(key));
   typingEnds.set(
     key,
-    setTimeout(() => isTyping(room, person, false), TYPING_MS),
+    setTimeout(() => setTyping(room, person, false), TYPING_MS),
   );
-  if (!typing.peek().get(room)?.includes(person)) isTyping(room, person, true);
+  if (!typing.peek().get(room)?.includes(person)) setTyping(room, person, true);
 }
 
 export interface Watcher {
   /** The last seq that the watcher has received. */
-  readonly heard: number;
-  told(told: { event?: EventJson; gap?: GapJson }[]): void;
+  readonly lastSeq: number;
+  onEvents(items: { event?: EventJson; gap?: GapJson }[]): void;
   reset(): void;
 }
 const watchers = new Map<string, Set<Watcher>>();
 let onNotify: (events: EventJson[]) => void = () => undefined;
 let onRead: (room: string) => void = () => undefined;
 
-interface Asked {
+interface PendingCall {
   /** Resent if the worker is replaced. That is safe, because every change carries a request id. */
   message: ToWorker;
   resolve(body: never): void;
-  reject(why: Refused): void;
+  reject(error: Refused): void;
 }
-const answers = new Map<number, Asked>();
+const pendingCalls = new Map<number, PendingCall>();
 let lastCall = 0;
 /** The `begin` message, kept for resending to a replacement worker. */
-let begun: Extract<ToWorker, { do: 'begin' }> | undefined;
+let beginMessage: Extract<ToWorker, { do: 'begin' }> | undefined;
 
 /** The heartbeat interval, and the number of missed replies after which the worker is replaced. */
-const BEAT_MS = 2500;
-const MOST_SILENT = 3;
-let unanswered = 0;
+const HEARTBEAT_MS = 2500;
+const MAX_MISSED_HEARTBEATS = 3;
+let missedHeartbeats = 0;
 let worker = connect();
 
 interface Port {
@@ -145,18 +145,18 @@ interface Port {
 }
 
 function connect(): Port {
-  const hear = ({ data }: MessageEvent<ToPage>): void => {
-    unanswered = 0;
+  const onMessage = ({ data }: MessageEvent<ToPage>): void => {
+    missedHeartbeats = 0;
     if ('alive' in data) return;
-    if ('news' in data) return hearNews(data.news);
-    const waiting = answers.get(data.answer);
-    answers.delete(data.answer);
-    if (data.fault) waiting?.reject(new Refused(data.fault));
-    else waiting?.resolve(data.body as never);
+    if ('news' in data) return applyUpdate(data.news);
+    const pending = pendingCalls.get(data.answer);
+    pendingCalls.delete(data.answer);
+    if (data.fault) pending?.reject(new Refused(data.fault));
+    else pending?.resolve(data.body as never);
   };
   if ('SharedWorker' in window) {
     const { port } = new SharedWorker(sessionWorker, { type: 'module' });
-    port.onmessage = hear;
+    port.onmessage = onMessage;
     const close = (): void => {
       port.onmessage = null;
       port.postMessage({ do: 'leave' } satisfies ToWorker);
@@ -165,36 +165,36 @@ function connect(): Port {
     return { post: message => port.postMessage(message), close };
   }
   const own = new Worker(sessionWorker, { type: 'module' });
-  own.onmessage = hear;
+  own.onmessage = onMessage;
   return { post: message => own.postMessage(message), close: () => own.terminate() };
 }
 
 setInterval(() => {
-  if (unanswered++ >= MOST_SILENT) takeOver();
+  if (missedHeartbeats++ >= MAX_MISSED_HEARTBEATS) replaceWorker();
   worker.post({ do: 'alive' });
-}, BEAT_MS);
+}, HEARTBEAT_MS);
 
 /**
  * Replaces the worker, and resends everything that is pending. A worker dies without notice when the tab that hosts it
  * closes, or when the system needs memory. The replacement may already have been started by another tab.
  */
-function takeOver(): void {
-  unanswered = 0;
+function replaceWorker(): void {
+  missedHeartbeats = 0;
   worker.close();
   worker = connect();
-  if (begun) worker.post(begun);
-  tellLook();
+  if (beginMessage) worker.post(beginMessage);
+  reportVisibility();
   for (const [room, all] of watchers) {
-    if (all.size) worker.post({ do: 'watch', room, after: Math.min(...[...all].map(({ heard }) => heard)) });
+    if (all.size) worker.post({ do: 'watch', room, after: Math.min(...[...all].map(({ lastSeq }) => lastSeq)) });
   }
-  for (const unsent of [...kept.peek(), ...written.peek()])
+  for (const unsent of [...outbox.peek(), ...storing.peek()])
     if (!unsent.refused && !unsent.seq) worker.post({ do: 'send', unsent });
-  for (const { message } of answers.values()) worker.post(message);
+  for (const { message } of pendingCalls.values()) worker.post(message);
 }
 
 let routers: readonly string[] = [];
 /** Whether an origin belongs to one of the company's routers, which all serve the same rooms. */
-export const isOwn = (origin: string): boolean => origin === location.origin || routers.includes(origin);
+export const isOwnOrigin = (origin: string): boolean => origin === location.origin || routers.includes(origin);
 
 /** The user whose data this page holds in memory, even after they have signed out. */
 let owner = '';
@@ -202,7 +202,7 @@ let owner = '';
 /**
  * Reloads the page after the user has changed. That is the only reliable way to drop all of the previous user's data.
  */
-function beginAnew(): void {
+function reloadForNewUser(): void {
   me.value = '';
   // This token authenticates the previous user.
   sessionStorage.removeItem('hansard.token');
@@ -210,37 +210,37 @@ function beginAnew(): void {
   location.replace(location.origin + location.pathname);
 }
 
-function hearNews(news: News): void {
-  if (news.me && owner && news.me !== owner) return beginAnew();
-  owner = news.me || owner;
+function applyUpdate(update: Update): void {
+  if (update.me && owner && update.me !== owner) return reloadForNewUser();
+  owner = update.me || owner;
   batch(() => {
-    if (news.link) {
-      link.value = news.link;
-      signInFault.value = news.fault;
+    if (update.link) {
+      link.value = update.link;
+      signInFault.value = update.fault;
     }
-    if (news.me !== undefined && news.me !== me.peek()) {
-      me.value = news.me;
+    if (update.me !== undefined && update.me !== me.peek()) {
+      me.value = update.me;
       for (const room of roomSignals.values()) room.value = undefined;
-      roomsKnown.value = news.listed ?? false;
+      roomsKnown.value = update.listed ?? false;
       roomList.value++;
     }
-    level.value = news.level ?? level.peek();
-    if (news.routers) routers = news.routers;
-    if ('office' in news) office.value = news.office;
-    if (news.listed) roomsKnown.value = true;
-    if (news.rooms) hearRooms(news.rooms);
-    for (const id of news.gone ?? []) roomOf(id).value = undefined;
-    if (news.gone) roomList.value++;
-    if (news.savedChanged) savedChanges.value++;
-    if (news.scheduledChanged) scheduledChanges.value++;
-    if (news.unacknowledgedChanged) unacknowledgedChanges.value++;
-    if (news.threadsChanged) threadChanges.value++;
-    if (news.settingsChanged) settingsChanges.value++;
-    if (news.unsent) kept.value = news.unsent;
-    const marks = news.provisional;
+    level.value = update.level ?? level.peek();
+    if (update.routers) routers = update.routers;
+    if ('office' in update) office.value = update.office;
+    if (update.listed) roomsKnown.value = true;
+    if (update.rooms) applyRooms(update.rooms);
+    for (const id of update.gone ?? []) roomOf(id).value = undefined;
+    if (update.gone) roomList.value++;
+    if (update.savedChanged) savedChanges.value++;
+    if (update.scheduledChanged) scheduledChanges.value++;
+    if (update.unacknowledgedChanged) unacknowledgedChanges.value++;
+    if (update.threadsChanged) threadChanges.value++;
+    if (update.settingsChanged) settingsChanges.value++;
+    if (update.unsent) outbox.value = update.unsent;
+    const marks = update.provisional;
     if (marks && (marks.length || provisional.peek().length)) provisional.value = marks;
-    if (news.taken) written.value = written.value.filter(({ id }) => !news.taken?.includes(id));
-    for (const [person, presence] of news.presence ?? []) {
+    if (update.taken) storing.value = storing.value.filter(({ id }) => !update.taken?.includes(id));
+    for (const [person, presence] of update.presence ?? []) {
       presenceOf(person).value = presence;
       // An out-of-office note is part of the profile. Merely connecting or disconnecting does not change it.
       const before = people.get(person)?.peek()?.absence?.availability;
@@ -248,73 +248,81 @@ function hearNews(news: News): void {
         rereadPerson(person);
       else if (people.get(person)?.peek()) staleProfiles.add(person);
     }
-    for (const { room, person } of news.typing ?? []) heardTyping(room, person);
-    for (const id of news.reset ?? []) for (const watcher of watchers.get(id) ?? []) watcher.reset();
-    const gone = (news.events ?? []).flatMap(({ event }) => (event?.goneSeqs?.length ? event : []));
+    for (const { room, person } of update.typing ?? []) onTyping(room, person);
+    for (const id of update.reset ?? []) for (const watcher of watchers.get(id) ?? []) watcher.reset();
+    const gone = (update.events ?? []).flatMap(({ event }) => (event?.goneSeqs?.length ? event : []));
     if (gone.length) erased.value = gone;
-    const told = Map.groupBy(news.events ?? [], ({ room }) => room);
-    for (const [id, events] of told) {
+    const eventsByRoom = Map.groupBy(update.events ?? [], ({ room }) => room);
+    for (const [id, events] of eventsByRoom) {
       for (const { event } of events) {
-        if (event?.kind === 'message' && event.sender) isTyping(id, event.sender, false);
+        if (event?.kind === 'message' && event.sender) setTyping(id, event.sender, false);
       }
-      for (const watcher of watchers.get(id) ?? []) watcher.told(events);
+      for (const watcher of watchers.get(id) ?? []) watcher.onEvents(events);
     }
   });
-  if (!news.notify) return;
+  if (!update.notify) return;
   // Confirm immediately, or the worker assumes that this page is dead and asks another page.
   worker.post({ do: 'alive' });
-  for (const event of news.notify) if (event.call) incomingCall.value = event;
-  onNotify(news.notify);
+  for (const event of update.notify) if (event.call) incomingCall.value = event;
+  onNotify(update.notify);
 }
 
 /** The fields that determine how a room is listed. Lists re-render only when these change, not for every message. */
 const listingOf = (room: Room): string =>
-  [room.name, room.peers, room.visibility, room.closed, hasNews(room), isForReader(room), standsFirst(room)].join();
+  [
+    room.name,
+    room.peers,
+    room.visibility,
+    room.closed,
+    isHighlighted(room),
+    needsAttention(room),
+    belongsInUnread(room),
+  ].join();
 
-function hearRooms(changed: Room[]): void {
-  let isOther = false;
+function applyRooms(changed: Room[]): void {
+  let isListChanged = false;
   for (const room of changed) {
     const known = roomOf(room.id);
     const before = known.peek();
-    isOther ||= !before || listingOf(before) !== listingOf(room);
+    isListChanged ||= !before || listingOf(before) !== listingOf(room);
     known.value = room;
     if (before?.unread && !room.unread) onRead(room.id);
   }
-  if (isOther) roomList.value++;
+  if (isListChanged) roomList.value++;
 }
 
 export function begin(token?: string): void {
-  begun = { do: 'begin', token };
-  worker.post(begun);
+  beginMessage = { do: 'begin', token };
+  worker.post(beginMessage);
 }
 
 /** Starts a session after a sign-in on this page. Another user, such as the inviter, may still have been signed in. */
 export function beginSignedIn(): void {
   // Discard the page's token, which belongs to the previous user.
-  begun = { do: 'begin' };
+  beginMessage = { do: 'begin' };
   worker.post({ do: 'begin', signedIn: true });
 }
 
 /** Calls a method on the routers. Settles when the outcome is known. */
-export function call<Answer>(method: string, body: object, once = false): Promise<Answer> {
-  return ask(id => ({ do: 'call', id, method, body, once }));
+export function call<Result>(method: string, body: object, once = false): Promise<Result> {
+  return callWorker(id => ({ do: 'call', id, method, body, once }));
 }
 
-function ask<Answer>(say: (id: number) => ToWorker): Promise<Answer> {
+function callWorker<Result>(toMessage: (id: number) => ToWorker): Promise<Result> {
   return new Promise((resolve, reject) => {
-    const message = say(++lastCall);
-    answers.set(lastCall, { message, resolve, reject });
+    const message = toMessage(++lastCall);
+    pendingCalls.set(lastCall, { message, resolve, reject });
     worker.post(message);
   });
 }
 
 /** Returns a token for HTTP requests outside the session, such as for files. Empty if no user is signed in. */
 export async function accessToken(): Promise<string> {
-  return (await ask<{ token: string }>(id => ({ do: 'token', id }))).token;
+  return (await callWorker<{ token: string }>(id => ({ do: 'token', id }))).token;
 }
 
 /** Like `call`, but fails on a transient error instead of retrying. */
-export function callOnce<Answer>(method: string, body: object): Promise<Answer> {
+export function callOnce<Result>(method: string, body: object): Promise<Result> {
   return call(method, body, true);
 }
 
@@ -325,33 +333,33 @@ export const question = signal<{ note: string; answer(yes: boolean): void } | un
 export const loadOffices = async () => office.peek() && import('./offices/offices.tsx').catch(() => undefined);
 
 /** Sends a change with a new request id. If the policy requires confirmation, asks the user and resends it. */
-export async function request<Answer>(method: string, body: object): Promise<Answer> {
+export async function request<Result>(method: string, body: object): Promise<Result> {
   try {
-    const answer = await call<Answer & object>(method, { requestId: drawId(), ...body });
-    void loadOffices().then(offices => offices?.warnIfRevoked(method, body, answer));
-    return answer;
+    const response = await call<Result & object>(method, { requestId: generateId(), ...body });
+    void loadOffices().then(offices => offices?.warnIfRevoked(method, body, response));
+    return response;
   } catch (error) {
     if (!(error instanceof Refused) || error.fault.reason !== CONFIRM) throw error;
     const { note = '' } = error.fault;
-    const isMeant = await new Promise<boolean>(answer => {
-      question.value = { note, answer };
+    const isConfirmed = await new Promise<boolean>(resolve => {
+      question.value = { note, answer: resolve };
     });
     question.value = undefined;
-    if (!isMeant) throw error;
-    return call<Answer>(method, { ...body, requestId: drawId(), confirmed: true });
+    if (!isConfirmed) throw error;
+    return call<Result>(method, { ...body, requestId: generateId(), confirmed: true });
   }
 }
 
-interface Sending {
+interface SendOptions {
   /** The key of the draft to delete. */
   place?: string;
   /** The id of the refused change that this change replaces. */
-  instead?: string;
+  replacesId?: string;
   files?: readonly SentFile[] | undefined;
 }
 
 /** Storage that does not respond within this time is considered broken. */
-const PATIENCE_MS = 2000;
+const STORE_TIMEOUT_MS = 2000;
 
 /**
  * Stores a change in the outbox, and has the worker send it. If it cannot be stored, it is still sent, but does not
@@ -361,15 +369,15 @@ export async function send(
   room: string,
   method: string,
   body: Unsent['body'],
-  { place = '', instead, files = [] }: Sending = {},
+  { place = '', replacesId, files = [] }: SendOptions = {},
 ): Promise<boolean> {
-  const id = drawId();
+  const id = generateId();
   const peer = roomOf(room).peek()?.peer;
   const fresh: Unsent = { id, person: me.peek(), room, peer, method, body, files, written: Date.now() };
-  written.value = [...written.value, fresh];
-  const late = new Promise<Unsent>(resolve => setTimeout(() => resolve(fresh), PATIENCE_MS));
-  const stored = await Promise.race([keepUnsent(fresh, place, instead).catch(() => fresh), late]);
-  if (instead) forget(instead);
+  storing.value = [...storing.value, fresh];
+  const timeout = new Promise<Unsent>(resolve => setTimeout(() => resolve(fresh), STORE_TIMEOUT_MS));
+  const stored = await Promise.race([addUnsent(fresh, place, replacesId).catch(() => fresh), timeout]);
+  if (replacesId) forget(replacesId);
   worker.post({ do: 'send', unsent: stored });
   return stored !== fresh;
 }
@@ -390,7 +398,7 @@ export function unwatch(room: string, watcher: Watcher): void {
 }
 
 let lastTyping = 0;
-export function tellTyping(room: string): void {
+export function sendTyping(room: string): void {
   if (Date.now() - lastTyping < 3000) return;
   lastTyping = Date.now();
   worker.post({ do: 'typing', room });
@@ -409,7 +417,7 @@ export function refresh(): void {
 }
 
 /** Registers the handlers that show notifications, and that close them once a room is read. */
-export function notifyBy(notify: typeof onNotify, read: typeof onRead): void {
+export function setNotificationHandlers(notify: typeof onNotify, read: typeof onRead): void {
   onNotify = notify;
   onRead = read;
 }
@@ -417,7 +425,7 @@ export function notifyBy(notify: typeof onNotify, read: typeof onRead): void {
 const people = new Map<string, Signal<PersonJson | undefined>>();
 /** The cluster's own actions have an empty user id. */
 people.set('', signal({ name: 'Hansard' }));
-const asked: string[] = [];
+const queuedPeople: string[] = [];
 
 /** Returns a signal with a user's profile. Profiles are loaded on first use, in batches. */
 export function personOf(id: string): Signal<PersonJson | undefined> {
@@ -425,50 +433,50 @@ export function personOf(id: string): Signal<PersonJson | undefined> {
   if (!found) {
     found = signal(undefined);
     people.set(id, found);
-    if (!asked.length) setTimeout(readPeople, 5);
-    asked.push(id);
+    if (!queuedPeople.length) setTimeout(readPeople, 5);
+    queuedPeople.push(id);
   }
   return found;
 }
 
 async function readPeople(): Promise<void> {
-  const ids = asked.splice(0, 1000);
+  const ids = queuedPeople.splice(0, 1000);
   try {
-    const answer = await call<{ people?: PersonJson[] }>('PersonService/GetPeople', { ids });
-    learnPeople(answer.people ?? []);
-    void keepPeople(answer.people ?? []).catch(() => undefined);
+    const response = await call<{ people?: PersonJson[] }>('PersonService/GetPeople', { ids });
+    cachePeople(response.people ?? []);
+    void savePeople(response.people ?? []).catch(() => undefined);
   } catch {
     // Signed out. The profiles are requested again after the next sign-in.
     for (const id of ids) people.delete(id);
   }
-  if (asked.length) void readPeople();
+  if (queuedPeople.length) void readPeople();
 }
 
 /** Loads the profiles of these users that are not known yet. */
-export async function meet(ids: readonly string[]): Promise<void> {
+export async function loadPeople(ids: readonly string[]): Promise<void> {
   const unknown = ids.filter(id => !people.get(id)?.peek()).slice(0, 1000);
   if (!unknown.length) return;
-  const answer = await call<{ people?: PersonJson[] }>('PersonService/GetPeople', { ids: unknown });
-  learnPeople(answer.people ?? []);
+  const response = await call<{ people?: PersonJson[] }>('PersonService/GetPeople', { ids: unknown });
+  cachePeople(response.people ?? []);
 }
 
 /** Reloads a user whose presence or profile may have changed. */
 export function rereadPerson(id: string): void {
   staleProfiles.delete(id);
-  if (people.get(id)?.peek() && asked.push(id) === 1) setTimeout(readPeople, 5);
+  if (people.get(id)?.peek() && queuedPeople.push(id) === 1) setTimeout(readPeople, 5);
 }
 
 /** Users who have connected or disconnected since their profile was loaded. */
 const staleProfiles = new Set<string>();
-whileActive(SELDOM_MS, () => staleProfiles.forEach(rereadPerson));
+whileActive(SLOW_POLL_MS, () => staleProfiles.forEach(rereadPerson));
 
 /** Falls back to the cached profiles if the session is not up yet. */
 setTimeout(async () => {
   if (link.peek() !== 'up')
-    learnPeople((await readKeptPeople().catch(() => [])).filter(({ id }) => !people.get(id ?? '')?.peek()));
+    cachePeople((await readCachedPeople().catch(() => [])).filter(({ id }) => !people.get(id ?? '')?.peek()));
 }, 300);
 
-export function learnPeople(found: PersonJson[]): void {
+export function cachePeople(found: PersonJson[]): void {
   batch(() => {
     for (const person of found) {
       const id = person.id as string;
@@ -479,13 +487,13 @@ export function learnPeople(found: PersonJson[]): void {
   });
 }
 
-function tellLook(): void {
+function reportVisibility(): void {
   const [page, room = ''] = route();
   const sees = page === 'rooms' && !document.hidden && document.hasFocus() ? room : '';
   worker.post({ do: 'look', visible: !document.hidden, sees });
 }
-effect(tellLook);
-for (const change of ['visibilitychange', 'focus', 'blur']) addEventListener(change, tellLook);
+effect(reportVisibility);
+for (const change of ['visibilitychange', 'focus', 'blur']) addEventListener(change, reportVisibility);
 addEventListener('pagehide', () => worker.post({ do: 'leave' }));
 // A page restored from the back/forward cache has stale state, so reload it.
 addEventListener('pageshow', event => event.persisted && location.reload());

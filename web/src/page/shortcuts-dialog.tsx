@@ -25,12 +25,12 @@ export function ShortcutsDialog(): VNode {
   return (
     <Dialog title={t('keys')} onClose={() => (shortcuts.value = false)}>
       <dl class="keys">
-        {keys.map(([key, does]) => (
+        {keys.map(([key, description]) => (
           <div key={key}>
             <dt>
               <kbd>{key}</kbd>
             </dt>
-            <dd>{does}</dd>
+            <dd>{description}</dd>
           </div>
         ))}
       </dl>

@@ -7,7 +7,7 @@ import { messageOf, textOf } from './room/open-room.ts';
 import { beginSignedIn, signInFault } from './session.ts';
 import { Logo } from './ui/logo.tsx';
 import { Loading } from './ui/states.tsx';
-import { post, readWaysAtPublicName, type Ways } from './ways.ts';
+import { post, readMethodsAtPublicOrigin, type SignInMethods } from './ways.ts';
 import { t } from './words.ts';
 
 /** Signs in and starts the session. Returns an error message, or an empty string on success. */
@@ -34,18 +34,18 @@ export function Card({ title, children }: { title: string; children: ComponentCh
 }
 
 export function SignIn(): VNode {
-  const [ways, setWays] = useState<Ways | 'unreachable'>();
-  const [asked, ask] = useState(0);
+  const [methods, setMethods] = useState<SignInMethods | 'unreachable'>();
+  const [attempt, setAttempt] = useState(0);
   const [fault, setFault] = useState('');
   useEffect(() => {
-    readWaysAtPublicName().then(setWays, () => setWays('unreachable'));
-  }, [asked]);
-  if (!ways) return <Loading />;
-  if (ways === 'unreachable') {
+    readMethodsAtPublicOrigin().then(setMethods, () => setMethods('unreachable'));
+  }, [attempt]);
+  if (!methods) return <Loading />;
+  if (methods === 'unreachable') {
     return (
       <Card title={t('no-network')}>
         <p class="quiet">{t('no-network-text')}</p>
-        <button type="button" class="button primary" onClick={() => ask(asked + 1)}>
+        <button type="button" class="button primary" onClick={() => setAttempt(attempt + 1)}>
           {t('try-again')}
         </button>
       </Card>
@@ -53,17 +53,17 @@ export function SignIn(): VNode {
   }
   const ended = signInFault.value;
   return (
-    <Card title={t('sign-in-to', { company: ways.company || 'Hansard' })}>
+    <Card title={t('sign-in-to', { company: methods.company || 'Hansard' })}>
       {ended?.reason && <p class="quiet">{ended.code === PERMISSION_DENIED ? textOf(ended) : t('session-ended')}</p>}
       {fault && (
         <p class="fault" role="alert">
           {fault}
         </p>
       )}
-      {ways.demo && ways.demo.length > 0 && (
+      {methods.demo && methods.demo.length > 0 && (
         <section class="demo">
           <p class="quiet">{t('demo')}</p>
-          {ways.demo.map(({ name }) => (
+          {methods.demo.map(({ name }) => (
             <button
               key={name}
               type="button"
@@ -75,15 +75,15 @@ export function SignIn(): VNode {
           ))}
         </section>
       )}
-      {ways.oidc && (
+      {methods.oidc && (
         <a
           class="button primary"
           href={`/v1/sign-in/oidc?return=${encodeURIComponent(location.pathname + location.search)}`}
         >
-          {t('continue-with', { provider: ways.oidc.name })}
+          {t('continue-with', { provider: methods.oidc.name })}
         </a>
       )}
-      {ways.passkey && hasPasskeys && (
+      {methods.passkey && hasPasskeys && (
         <button
           type="button"
           class="button"
@@ -92,13 +92,15 @@ export function SignIn(): VNode {
           {t('by-passkey')}
         </button>
       )}
-      {(ways.password || ways.ldap) && <Password onFault={setFault} />}
-      {!ways.oidc && !ways.password && !ways.ldap && !ways.demo?.length && <p class="quiet">{t('no-way-in')}</p>}
+      {(methods.password || methods.ldap) && <Password onFault={setFault} />}
+      {!methods.oidc && !methods.password && !methods.ldap && !methods.demo?.length && (
+        <p class="quiet">{t('no-way-in')}</p>
+      )}
     </Card>
   );
 }
 
-function Password({ onFault }: { onFault: (why: string) => void }): VNode {
+function Password({ onFault }: { onFault: (message: string) => void }): VNode {
   const [isBusy, setBusy] = useState(false);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();

@@ -5,9 +5,9 @@ import type { AbsenceJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { AvailabilityJson } from '../gen/hansard/v1/session_pb.ts';
 import { absenceAt } from '../model/absence.ts';
 import { clusterNow } from '../shared/clock.ts';
-import { tell } from './room/actions.ts';
+import { showError } from './room/actions.ts';
 import { hasAccounts } from './server.ts';
-import { learnPeople, me, personOf, request, setPresence } from './session.ts';
+import { cachePeople, me, personOf, request, setPresence } from './session.ts';
 import { t } from './words.ts';
 
 const CHOICES: [AvailabilityJson, string][] = [
@@ -17,20 +17,20 @@ const CHOICES: [AvailabilityJson, string][] = [
 ];
 const own = signal<AvailabilityJson>('AVAILABILITY_AVAILABLE');
 /** The availability for which the absence dialog is open. */
-export const choosing = signal<AvailabilityJson | undefined>(undefined);
+export const pendingAvailability = signal<AvailabilityJson | undefined>(undefined);
 
-export function become(availability: AvailabilityJson, more: AbsenceJson = {}): void {
+export function setAvailability(availability: AvailabilityJson, details: AbsenceJson = {}): void {
   own.value = availability;
-  setPresence({ do: 'presence', availability, until: more.until });
+  setPresence({ do: 'presence', availability, until: details.until });
   if (!hasAccounts.value) return;
-  request<{ person: PersonJson }>('PersonService/SetAbsence', { absence: { availability, ...more } }).then(
-    ({ person }) => learnPeople([person]),
-    tell,
+  request<{ person: PersonJson }>('PersonService/SetAbsence', { absence: { availability, ...details } }).then(
+    ({ person }) => cachePeople([person]),
+    showError,
   );
 }
 
 export function StatusMenu({ close }: { close: () => void }): VNode {
-  const now = absenceAt(personOf(me.value).value?.absence, clusterNow())?.availability ?? own.value;
+  const current = absenceAt(personOf(me.value).value?.absence, clusterNow())?.availability ?? own.value;
   return (
     <>
       {CHOICES.map(([availability, word]) => (
@@ -38,13 +38,14 @@ export function StatusMenu({ close }: { close: () => void }): VNode {
           key={word}
           type="button"
           role="menuitemradio"
-          aria-checked={now === availability}
+          aria-checked={current === availability}
           tabIndex={-1}
           class="item"
           onClick={() => {
             close();
-            if (hasAccounts.value && availability !== 'AVAILABILITY_AVAILABLE') choosing.value = availability;
-            else become(availability);
+            if (hasAccounts.value && availability !== 'AVAILABILITY_AVAILABLE')
+              pendingAvailability.value = availability;
+            else setAvailability(availability);
           }}
         >
           <span class={`dot ${word}`} /> {t(word)}

@@ -1,15 +1,15 @@
 // Syncs preferences between devices through the account's settings, which other clients also use.
 import { effect, untracked } from '@preact/signals';
-import { adopt, preferAs, preferences, shared, unsynced } from './preferences.ts';
-import { tell } from './room/actions.ts';
+import { applyPreferences, preferences, switchPreferencesTo, syncedPart, unsynced } from './preferences.ts';
+import { showError } from './room/actions.ts';
 import { account, hasAccounts, readAccount } from './server.ts';
 import { me, request, settingsChanges } from './session.ts';
-import { say } from './ui/toast.tsx';
+import { showToast } from './ui/toast.tsx';
 import { t } from './words.ts';
 
 const KEY = 'web';
 /** The size limit of an account's settings. */
-const MOST_BYTES = 8192;
+const MAX_BYTES = 8192;
 
 function parse(settings = '{}'): Record<string, object | undefined> {
   try {
@@ -24,7 +24,7 @@ const isOwn = (): boolean => preferences.peek().person === me.peek();
 
 effect(() => {
   const person = me.value;
-  if (person) untracked(() => preferAs(person));
+  if (person) untracked(() => switchPreferencesTo(person));
 });
 
 effect(() => {
@@ -32,8 +32,8 @@ effect(() => {
 });
 
 effect(() => {
-  const there = parse(account.value.settings)[KEY];
-  if (there && isOwn()) adopt({ ...there, ...unsynced.peek() });
+  const remote = parse(account.value.settings)[KEY];
+  if (remote && isOwn()) applyPreferences({ ...remote, ...unsynced.peek() });
 });
 
 let isSaving = false;
@@ -48,9 +48,9 @@ async function save(): Promise<void> {
   while (unsynced.peek() && hasAccounts.peek() && isOwn()) {
     const change = unsynced.peek();
     const { settings: before, settingsRevision: revision } = account.peek();
-    const settings = JSON.stringify({ ...parse(before), [KEY]: shared(preferences.peek()) });
-    if (new Blob([settings]).size > MOST_BYTES) {
-      say(t('sidebar-full'));
+    const settings = JSON.stringify({ ...parse(before), [KEY]: syncedPart(preferences.peek()) });
+    if (new Blob([settings]).size > MAX_BYTES) {
+      showToast(t('sidebar-full'));
       break;
     }
     const fault = await request('AccountService/SetSettings', { settings, revision }).then(
@@ -60,7 +60,7 @@ async function save(): Promise<void> {
     await readAccount();
     // If another device saved first, apply this change again on top of its settings.
     if (fault && account.peek().settingsRevision !== revision) continue;
-    if (fault) tell(fault);
+    if (fault) showError(fault);
     if (unsynced.peek() === change) unsynced.value = undefined;
   }
   isSaving = false;

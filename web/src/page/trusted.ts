@@ -3,8 +3,8 @@ import worker from '../session/worker.ts?worker&url';
 import { languages } from './words.ts';
 
 /** The service worker caches the translations of the language in its URL. */
-const keeping = (language: string): string => `/sw.js?${language}`;
-const OWN = new Set([worker, ...languages.map(keeping)]);
+const serviceWorkerUrl = (language: string): string => `/sw.js?${language}`;
+const ALLOWED = new Set([worker, ...languages.map(serviceWorkerUrl)]);
 
 interface Policy {
   createScriptURL(address: string): string;
@@ -13,11 +13,11 @@ const factory = (globalThis as { trustedTypes?: { createPolicy(name: string, rul
 
 const rules: Policy = {
   createScriptURL(address) {
-    if (!OWN.has(address)) throw new TypeError(`${address} is not a trusted script URL`);
+    if (!ALLOWED.has(address)) throw new TypeError(`${address} is not a trusted script URL`);
     return address;
   },
 };
 const policy = factory?.createPolicy('hansard', rules) ?? rules;
 
 export const sessionWorker = policy.createScriptURL(worker);
-export const serviceWorker = (language: string): string => policy.createScriptURL(keeping(language));
+export const serviceWorker = (language: string): string => policy.createScriptURL(serviceWorkerUrl(language));

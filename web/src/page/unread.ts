@@ -1,14 +1,14 @@
 // The user's marks besides the read mark, shared by all devices: "unread from here", and which replies they have seen.
 
-import { hasNews } from '../model/sidebar.ts';
+import { isHighlighted } from '../model/sidebar.ts';
 import type { Room } from '../shared/news.ts';
-import { tell } from './room/actions.ts';
+import { showError } from './room/actions.ts';
 import { hasLevel3 } from './server.ts';
 import { request, roomOf, rooms } from './session.ts';
 
 /** Marks a room as unread from `seq`. 0 clears the mark. */
 export function markUnread(room: string, seq: number): void {
-  request('MessageService/MarkUnread', { room, seq: String(seq) }).catch(tell);
+  request('MessageService/MarkUnread', { room, seq: String(seq) }).catch(showError);
 }
 
 /** Marks a thread's replies as read up to `seq`. Root 0 means all threads. */
@@ -30,6 +30,6 @@ export async function markRoomRead({ id, head, marked }: Room): Promise<void> {
 
 /** Marks rooms as read one at a time, because there may be hundreds. */
 export async function markAllRead(): Promise<void> {
-  const now = rooms.peek().flatMap(({ id }) => roomOf(id).peek() ?? []);
-  for (const room of now.filter(room => hasNews(room) && !room.asOf)) await markRoomRead(room);
+  const current = rooms.peek().flatMap(({ id }) => roomOf(id).peek() ?? []);
+  for (const room of current.filter(room => isHighlighted(room) && !room.asOf)) await markRoomRead(room);
 }

@@ -2,7 +2,7 @@
 import { faultOf, Refused } from '../session/fault.ts';
 
 /** The response of `GET /v1/sign-in`. */
-export interface Ways {
+export interface SignInMethods {
   company?: string;
   demo?: { name: string }[];
   oidc?: { name: string } | null;
@@ -13,34 +13,34 @@ export interface Ways {
   origin?: string | null;
 }
 
-export async function readWays(): Promise<Ways> {
-  const answer = await fetch('/v1/sign-in');
-  return answer.ok ? ((await answer.json()) as Ways) : {};
+export async function readSignInMethods(): Promise<SignInMethods> {
+  const response = await fetch('/v1/sign-in');
+  return response.ok ? ((await response.json()) as SignInMethods) : {};
 }
 
 /** Like `readSignInMethods`, but redirects to the public origin from any other origin, such as an office's. */
-export async function readWaysAtPublicName(): Promise<Ways> {
-  const ways = await readWays();
-  if (ways.origin && new URL(ways.origin).origin !== location.origin) {
-    location.replace(ways.origin + location.pathname + location.search + location.hash);
+export async function readMethodsAtPublicOrigin(): Promise<SignInMethods> {
+  const methods = await readSignInMethods();
+  if (methods.origin && new URL(methods.origin).origin !== location.origin) {
+    location.replace(methods.origin + location.pathname + location.search + location.hash);
   }
-  return ways;
+  return methods;
 }
 
 /** Calls a method over HTTP, for a user who may not open a session yet. */
-export async function callAlone<Answer>(method: string, body: object): Promise<Answer> {
+export async function callWithoutSession<Result>(method: string, body: object): Promise<Result> {
   const given = sessionStorage.getItem('hansard.token');
   const token = given ?? ((await (await post('/v1/session/token', {})).json()) as { token: string }).token;
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
-  const answer = await fetch(`/v1/call/${method}`, { method: 'POST', headers, body: JSON.stringify(body) });
-  if (!answer.ok) throw new Refused(faultOf(await answer.json().catch(() => undefined)));
-  return (await answer.json()) as Answer;
+  const response = await fetch(`/v1/call/${method}`, { method: 'POST', headers, body: JSON.stringify(body) });
+  if (!response.ok) throw new Refused(faultOf(await response.json().catch(() => undefined)));
+  return (await response.json()) as Result;
 }
 
 /** Posts JSON to the router that served the page. Throws `Refused` on an error status. */
 export async function post(path: string, body: object): Promise<Response> {
   const headers = { 'content-type': 'application/json' };
-  const answer = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body) });
-  if (!answer.ok) throw new Refused(faultOf(await answer.json().catch(() => undefined)));
-  return answer;
+  const response = await fetch(path, { method: 'POST', headers, body: JSON.stringify(body) });
+  if (!response.ok) throw new Refused(faultOf(await response.json().catch(() => undefined)));
+  return response;
 }

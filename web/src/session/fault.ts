@@ -13,14 +13,14 @@ export interface Fault {
 }
 
 /** The codes for an unknown outcome. The request is retried with the same id. */
-const UNKNOWN = new Set([1, 2, 4, 10, 13, 14]);
+const UNKNOWN_OUTCOME = new Set([1, 2, 4, 10, 13, 14]);
 const RESOURCE_EXHAUSTED = 8;
 export const PERMISSION_DENIED = 7;
 export const UNAUTHENTICATED = 16;
 /** The user must accept a notice first. */
 export const NOTICE = 'NOTICE_NOT_ACCEPTED';
 /** The router's office is isolated, and cannot reach the shard that the call needs. */
-export const ALONE = 'OFFICE_ALONE';
+export const OFFICE_ISOLATED = 'OFFICE_ALONE';
 
 export function faultOf(status: StatusJson | undefined): Fault {
   const fault: Fault = { code: status?.code ?? 2, reason: '', message: status?.message ?? '' };
@@ -34,8 +34,8 @@ export function faultOf(status: StatusJson | undefined): Fault {
 }
 
 /** Whether the same request should be retried. Otherwise it was permanently refused. */
-export function isPassing(fault: Fault): boolean {
-  return UNKNOWN.has(fault.code) || (fault.code === RESOURCE_EXHAUSTED && fault.after !== undefined);
+export function isRetryable(fault: Fault): boolean {
+  return UNKNOWN_OUTCOME.has(fault.code) || (fault.code === RESOURCE_EXHAUSTED && fault.after !== undefined);
 }
 
 /** Converts a ProtoJSON duration, such as `0.350s`, to milliseconds. */

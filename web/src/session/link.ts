@@ -6,11 +6,11 @@ import { type Fault, faultOf, milliseconds, NOTICE, PERMISSION_DENIED, UNAUTHENT
 /** The timeout for connecting and for the `welcome`. A blocked address causes no error in a browser, only silence. */
 const DIAL_MS = 8000;
 /** The timeout for a ping after the machine wakes up. */
-const ANSWER_MS = 4000;
-const LONGEST_WAIT_MS = 8000;
+const WAKE_TIMEOUT_MS = 4000;
+const MAX_BACKOFF_MS = 8000;
 /** A session ends when its token expires, so it is renewed this much earlier. */
-const BEFORE_END_MS = 60_000;
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const RENEW_MARGIN_MS = 60_000;
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** A token, or why there is none: the user is signed out, no router responds, or this router refuses the user. */
 export type Token = { token: string } | { fault: Fault } | 'signed-out' | 'unreachable';
@@ -30,11 +30,11 @@ export class Link {
   /** The page's own router first, then the other routers of its site, then the rest. */
   private addresses: string[];
   private current = 0;
-  private standing = false;
+  private isEstablished = false;
   private ended = true;
   private failures = 0;
   private retry: ReturnType<typeof setTimeout> | undefined;
-  private silence: ReturnType<typeof setTimeout> | undefined;
+  private idleTimer: ReturnType<typeof setTimeout> | undefined;
   private renewal: ReturnType<typeof setTimeout> | undefined;
   private pingMs = 20_000;
   private nonce = 0;
@@ -52,7 +52,7 @@ export class Link {
   begin(): void {
     this.ended = false;
     this.refusedToken = false;
-    this.again(0);
+    this.scheduleDial(0);
   }
 
   end(): void {
@@ -62,11 +62,11 @@ export class Link {
   }
 
   get isUp(): boolean {
-    return this.standing;
+    return this.isEstablished;
   }
 
-  say(frame: ConnectRequestJson): boolean {
-    if (!this.standing || !this.socket) return false;
+  send(frame: ConnectRequestJson): boolean {
+    if (!this.isEstablished || !this.socket) return false;
     this.socket.send(JSON.stringify(frame));
     return true;
   }
@@ -74,49 +74,49 @@ export class Link {
   /** Called when the network returns or the machine wakes up. Checks the connection or reconnects immediately. */
   wake(): void {
     if (this.ended) return;
-    if (this.standing) {
+    if (this.isEstablished) {
       this.ping();
-      this.listenFor(ANSWER_MS);
+      this.resetIdleTimer(WAKE_TIMEOUT_MS);
     } else if (!this.socket) {
       this.failures = 0;
-      this.again(0);
+      this.scheduleDial(0);
     }
   }
 
-  private again(wait: number): void {
+  private scheduleDial(wait: number): void {
     clearTimeout(this.retry);
     this.retry = setTimeout(() => void this.dial(), wait);
   }
 
   private backOff(): number {
-    const most = Math.min(LONGEST_WAIT_MS, 100 * 2 ** this.failures++);
-    return most * (0.5 + Math.random() / 2);
+    const maxDelay = Math.min(MAX_BACKOFF_MS, 100 * 2 ** this.failures++);
+    return maxDelay * (0.5 + Math.random() / 2);
   }
 
   private async dial(): Promise<void> {
     if (this.ended || this.socket) return;
-    const got = await this.token(this.refusedToken);
+    const token = await this.token(this.refusedToken);
     if (this.ended || this.socket) return;
-    if (got === 'unreachable') return this.again(this.backOff());
-    if (got === 'signed-out') return this.leave();
-    if ('fault' in got) return this.leave(got.fault);
+    if (token === 'unreachable') return this.scheduleDial(this.backOff());
+    if (token === 'signed-out') return this.leave();
+    if ('fault' in token) return this.leave(token.fault);
 
     const address = this.addresses[this.current] as string;
     const socket = new WebSocket(address, 'hansard.v1.json');
     this.socket = socket;
-    this.listenFor(DIAL_MS);
-    socket.onopen = () => socket.send(JSON.stringify({ hello: { token: got.token, agent: this.agent } }));
+    this.resetIdleTimer(DIAL_MS);
+    socket.onopen = () => socket.send(JSON.stringify({ hello: { token: token.token, agent: this.agent } }));
     socket.onmessage = ({ data }) => {
       if (this.socket !== socket) return;
-      this.listenFor(this.standing ? this.pingMs * 2.5 : DIAL_MS);
-      this.hear(JSON.parse(data as string) as ConnectResponseJson);
+      this.resetIdleTimer(this.isEstablished ? this.pingMs * 2.5 : DIAL_MS);
+      this.onFrame(JSON.parse(data as string) as ConnectResponseJson);
     };
-    socket.onclose = () => this.socket === socket && this.lost(this.backOff());
+    socket.onclose = () => this.socket === socket && this.reconnect(this.backOff());
   }
 
-  private hear(frame: ConnectResponseJson): void {
+  private onFrame(frame: ConnectResponseJson): void {
     if (frame.welcome) {
-      this.stand(frame.welcome);
+      this.onWelcome(frame.welcome);
     } else if (frame.reconnect) {
       const fault = faultOf(frame.reconnect.status);
       if (fault.reason === NOTICE) return this.on.halted();
@@ -126,58 +126,58 @@ export class Link {
         if (this.refusedToken) return this.leave(fault);
         this.refusedToken = true;
       }
-      this.lost(milliseconds(frame.reconnect.after) || this.backOff());
+      this.reconnect(milliseconds(frame.reconnect.after) || this.backOff());
     } else {
       this.on.frame(frame);
     }
   }
 
-  private stand(welcome: WelcomeJson): void {
-    this.standing = true;
+  private onWelcome(welcome: WelcomeJson): void {
+    this.isEstablished = true;
     this.failures = 0;
     this.refusedToken = false;
     for (const address of welcome.alternates ?? []) {
       if (!this.addresses.includes(address)) this.addresses.push(address);
     }
     this.pingMs = milliseconds(welcome.pingInterval) || this.pingMs;
-    this.listenFor(this.pingMs * 2.5);
+    this.resetIdleTimer(this.pingMs * 2.5);
     if (welcome.expires) {
-      const left = Date.parse(welcome.expires) - clusterNow() - BEFORE_END_MS;
-      this.renewal = setTimeout(() => this.renew(), Math.min(Math.max(left, 5000), LONGEST_TIMER_MS));
+      const remaining = Date.parse(welcome.expires) - clusterNow() - RENEW_MARGIN_MS;
+      this.renewal = setTimeout(() => this.renew(), Math.min(Math.max(remaining, 5000), MAX_TIMER_MS));
     }
     this.on.up(welcome);
   }
 
   private renew(): void {
     this.refusedToken = true;
-    this.lost(0, false);
+    this.reconnect(0, false);
   }
 
   private ping(): void {
-    this.say({ ping: { nonce: String(++this.nonce) } });
+    this.send({ ping: { nonce: String(++this.nonce) } });
   }
 
   /** Drops the session unless a frame arrives within the timeout, and sends pings in the meantime. */
-  private listenFor(most: number): void {
-    clearTimeout(this.silence);
-    const until = Date.now() + most;
-    const look = (): void => {
-      if (Date.now() >= until) return this.lost(this.backOff());
+  private resetIdleTimer(timeoutMs: number): void {
+    clearTimeout(this.idleTimer);
+    const until = Date.now() + timeoutMs;
+    const check = (): void => {
+      if (Date.now() >= until) return this.reconnect(this.backOff());
       this.ping();
-      this.silence = setTimeout(look, Math.min(this.pingMs, Math.max(0, until - Date.now())));
+      this.idleTimer = setTimeout(check, Math.min(this.pingMs, Math.max(0, until - Date.now())));
     };
-    this.silence = setTimeout(look, Math.min(this.pingMs * 0.9, most));
+    this.idleTimer = setTimeout(check, Math.min(this.pingMs * 0.9, timeoutMs));
   }
 
   /**
    * Drops the session and reconnects. With `elsewhere`, uses the next address, or the page's own router after a session
    * with another router.
    */
-  private lost(wait: number, elsewhere = true): void {
-    const goesHome = this.standing && this.current > 0;
+  private reconnect(wait: number, elsewhere = true): void {
+    const returnsHome = this.isEstablished && this.current > 0;
     this.drop();
-    if (elsewhere) this.current = goesHome ? 0 : (this.current + 1) % this.addresses.length;
-    if (!this.ended) this.again(wait);
+    if (elsewhere) this.current = returnsHome ? 0 : (this.current + 1) % this.addresses.length;
+    if (!this.ended) this.scheduleDial(wait);
   }
 
   private leave(fault?: Fault): void {
@@ -187,15 +187,15 @@ export class Link {
   }
 
   private drop(): void {
-    clearTimeout(this.silence);
+    clearTimeout(this.idleTimer);
     clearTimeout(this.renewal);
-    const { socket, standing } = this;
+    const { socket, isEstablished } = this;
     this.socket = undefined;
-    this.standing = false;
+    this.isEstablished = false;
     if (socket) {
       socket.onopen = socket.onmessage = socket.onclose = null;
       socket.close();
     }
-    if (standing) this.on.down();
+    if (isEstablished) this.on.down();
   }
 }

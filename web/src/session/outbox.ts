@@ -1,7 +1,7 @@
 // The outbox of uncommitted changes. They are sent in order, one at a time per room, until their outcome is known.
 
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
-import { drawId } from '../shared/id.ts';
+import { generateId } from '../shared/id.ts';
 import type { EventJson, Unsent } from '../shared/news.ts';
 import type { Kept } from '../shared/provisional.ts';
 import { readUnsent, replaceUnsent } from '../shared/store.ts';
@@ -17,12 +17,12 @@ const KINDS: Record<string, string> = {
 export class Outbox {
   private readonly entries = new Map<string, Unsent>();
   /** The request id in flight, by room. */
-  private readonly underWay = new Map<string, string>();
+  private readonly inFlight = new Map<string, string>();
 
   constructor(
     private readonly calls: Calls,
     /** Returns the newest seq of a room that pages have received. */
-    private readonly told: (room: string) => number,
+    private readonly deliveredSeq: (room: string) => number,
     private readonly changed: () => void,
     private readonly provisional: Pick<Provisional, 'acknowledged' | 'restore'>,
   ) {}
@@ -58,7 +58,7 @@ export class Outbox {
     for (const { id, person: writer, room } of this.entries.values()) {
       if (writer === person) continue;
       this.entries.delete(id);
-      if (this.underWay.get(room) === id) this.underWay.delete(room);
+      if (this.inFlight.get(room) === id) this.inFlight.delete(room);
     }
     this.changed();
   }
@@ -66,9 +66,9 @@ export class Outbox {
   /**
    * Removes the entry that an event matches, even before its response arrives, so that the message is not shown twice.
    */
-  seen(event: EventJson, me: string): void {
+  onEvent(event: EventJson, me: string): void {
     const room = event.room ?? '';
-    const first = this.entries.get(this.underWay.get(room) ?? '');
+    const first = this.entries.get(this.inFlight.get(room) ?? '');
     if (
       first &&
       event.sender === me &&
@@ -78,8 +78,8 @@ export class Outbox {
       this.forget(first.id);
     }
     for (const held of this.entries.values()) {
-      const isIt = held.refused?.reason === HELD && held.room === room && event.sender === me;
-      if (!isIt || event.kind !== 'message' || event.text !== held.body.text) continue;
+      const isMatch = held.refused?.reason === HELD && held.room === room && event.sender === me;
+      if (!isMatch || event.kind !== 'message' || event.text !== held.body.text) continue;
       this.forget(held.id);
       void this.finish(held, { seq: event.seq ?? '' });
       break;
@@ -95,33 +95,33 @@ export class Outbox {
   }
 
   private async next(room: string): Promise<void> {
-    if (this.underWay.has(room)) return;
-    const waiting = this.list().find(unsent => unsent.room === room && !unsent.refused && !unsent.seq);
-    if (!waiting) return;
-    this.underWay.set(room, waiting.id);
+    if (this.inFlight.has(room)) return;
+    const pending = this.list().find(unsent => unsent.room === room && !unsent.refused && !unsent.seq);
+    if (!pending) return;
+    this.inFlight.set(room, pending.id);
     try {
       // These two fields are for the outbox only. They request an extra call after and before this call.
-      const { acknowledgeBy: _, cancels, ...fields } = waiting.body;
+      const { acknowledgeBy: _, cancels, ...fields } = pending.body;
       // If the scheduled message has already been sent, this call is refused, so the message is not sent twice.
       if (cancels) await this.calls.call('MessageService/CancelScheduled', { ...cancels, room });
-      const body = { ...fields, requestId: waiting.id, room };
-      const { commit } = await this.calls.call<{ commit: CommitJson }>(waiting.method, body, false, ({ reason }) =>
-        this.replace({ ...waiting, delayedBy: reason }),
+      const body = { ...fields, requestId: pending.id, room };
+      const { commit } = await this.calls.call<{ commit: CommitJson }>(pending.method, body, false, ({ reason }) =>
+        this.replace({ ...pending, delayedBy: reason }),
       );
-      await this.finish(waiting, commit);
+      await this.finish(pending, commit);
       const seq = Number(commit.seq);
-      if (!KINDS[waiting.method] || this.told(room) >= seq) this.forget(waiting.id);
-      else this.replace({ ...waiting, seq });
+      if (!KINDS[pending.method] || this.deliveredSeq(room) >= seq) this.forget(pending.id);
+      else this.replace({ ...pending, seq });
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       // Keep the entry unchanged until the user has signed in again.
       if (error.fault.code === UNAUTHENTICATED) return;
-      const refused = { ...waiting, refused: error.fault };
+      const refused = { ...pending, refused: error.fault };
       await replaceUnsent(refused).catch(() => undefined);
       this.entries.set(refused.id, refused);
       this.changed();
     } finally {
-      if (this.underWay.get(room) === waiting.id) this.underWay.delete(room);
+      if (this.inFlight.get(room) === pending.id) this.inFlight.delete(room);
     }
     void this.next(room);
   }
@@ -135,9 +135,15 @@ export class Outbox {
     if (!due) return keepOrDrop();
     const { seq } = commit;
     // The confirmation request replaces the message in one write, so that a reload finds exactly one of them.
-    const ask = { ...sent, id: drawId(), method: 'MessageService/AskAcknowledgement', body: { seq, due }, files: [] };
-    await Promise.allSettled([replaceUnsent(ask), keepOrDrop()]);
-    this.add(ask);
+    const confirmationRequest = {
+      ...sent,
+      id: generateId(),
+      method: 'MessageService/AskAcknowledgement',
+      body: { seq, due },
+      files: [],
+    };
+    await Promise.allSettled([replaceUnsent(confirmationRequest), keepOrDrop()]);
+    this.add(confirmationRequest);
   }
 
   private replace(unsent: Unsent): void {

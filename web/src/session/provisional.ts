@@ -1,14 +1,14 @@
 // Keeps changes that were acknowledged without an off-site copy, and resends them if a failover loses them.
 import type { CheckCommitsResponseJson } from '../gen/hansard/v1/office_pb.ts';
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
-import { drawId } from '../shared/id.ts';
+import { generateId } from '../shared/id.ts';
 import type { EventJson, GapJson, Unsent } from '../shared/news.ts';
 import { type Kept, MAX_KEPT, type ProvisionalMark, toKept } from '../shared/provisional.ts';
 import type { Calls } from './calls.ts';
-import { isPassing, Refused } from './fault.ts';
+import { isRetryable, Refused } from './fault.ts';
 
 const FIRST_PAUSE_MS = 500;
-const LONGEST_PAUSE_MS = 8000;
+const MAX_PAUSE_MS = 8000;
 /** The maximum number of seqs in one CheckCommits request. */
 const PAGE = 1000;
 /** Refusals which mean that there is nothing left to delete or remove. */
@@ -83,7 +83,7 @@ export class Provisional {
   }
 
   private isDeleted({ room, method, seq, body }: Kept): boolean {
-    return method !== REDACT && [seq, body.targetSeq].some(one => this.deletions.has(`${room}/${one}`));
+    return method !== REDACT && [seq, body.targetSeq].some(candidate => this.deletions.has(`${room}/${candidate}`));
   }
 
   private inRoom(room: string): Kept[] {
@@ -111,7 +111,7 @@ export class Provisional {
     for (let pause = FIRST_PAUSE_MS; this.inRoom(room).length; ) {
       await new Promise(resolve => setTimeout(resolve, pause));
       const isSettled = await this.settle(room).catch(() => false);
-      pause = isSettled ? FIRST_PAUSE_MS : Math.min(2 * pause, LONGEST_PAUSE_MS);
+      pause = isSettled ? FIRST_PAUSE_MS : Math.min(2 * pause, MAX_PAUSE_MS);
     }
     this.polledRooms.delete(room);
   }
@@ -149,7 +149,7 @@ export class Provisional {
       // A seq of the lost conversation would name an unrelated message in the new one.
       const hasLostTarget = (body.targetSeq || body.seq) && !kept.targetsNewRoom;
       if (!isRoomLost || !kept.peer || hasLostTarget) throw error;
-      const request = { requestId: drawId(), person: kept.peer };
+      const request = { requestId: generateId(), person: kept.peer };
       const opened = await this.calls.call<{ room: { id: string } }>('RoomService/OpenDirectRoom', request, true);
       if (opened.room.id === room) throw error;
       const { threadSeq: _, ...plain } = body;
@@ -161,7 +161,7 @@ export class Provisional {
       await this.acknowledged({ ...kept, room, body, targetsNewRoom: false }, commit);
     } else if (this.isDeleted(kept) && !body.targetSeq) {
       // The message was deleted while it was being resent.
-      await this.calls.call(REDACT, { requestId: drawId(), room, targetSeq: commit.seq });
+      await this.calls.call(REDACT, { requestId: generateId(), room, targetSeq: commit.seq });
     }
   }
 
@@ -176,7 +176,7 @@ export class Provisional {
 
   /** Turns a refused resend into a failed message. Rethrows if the outcome is unknown. */
   private fail({ seq: _seq, keptSince: _since, ...sent }: Kept, error: unknown): void {
-    if (!(error instanceof Refused) || isPassing(error.fault)) throw error;
+    if (!(error instanceof Refused) || isRetryable(error.fault)) throw error;
     if (!this.entries.delete(sent.id)) return;
     const { reason } = error.fault;
     // A reused id means that the change was recovered from the office's disks.

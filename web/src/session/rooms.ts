@@ -8,12 +8,12 @@ import type { Calls } from './calls.ts';
 import { PERMISSION_DENIED, Refused } from './fault.ts';
 
 /** If a page is more than this many events behind, it reloads the history instead of receiving them all. */
-const MOST_MISSED = 500;
+const MAX_MISSED = 500;
 const PAGE = 1000;
 /** The most rooms that fit into one SyncRooms request. Others are sent again in full. */
 const MAX_KNOWN = 800;
 /** Event kinds that affect only messages. Any other kind may change the room itself. */
-const OF_MESSAGES = new Set([
+const MESSAGE_KINDS = new Set([
   'message',
   'edit',
   'redaction',
@@ -30,7 +30,7 @@ const OF_MESSAGES = new Set([
   'call_joined',
 ]);
 
-interface Known {
+interface TrackedRoom {
   room: Room;
   /** The last seq that was delivered. The follow resumes from here. */
   cursor: number;
@@ -41,7 +41,7 @@ export interface RoomsEvents {
   changed(room: Room): void;
   gone(room: string): void;
   /** Called in seq order. Duplicates are possible after a page starts watching from an earlier seq. */
-  told(room: string, told: { event?: EventJson; gap?: GapJson }): void;
+  received(room: string, item: { event?: EventJson; gap?: GapJson }): void;
   /** Pages must reload the room's history. */
   reset(room: string): void;
   /** Events up to `seq` will not be delivered. Pages get them from the history instead. */
@@ -58,7 +58,7 @@ const countsOf = (count: UnreadJson = {}): Pick<Room, 'unread' | 'mentions' | 'r
 });
 
 export class Rooms {
-  private readonly known = new Map<string, Known>();
+  private readonly known = new Map<string, TrackedRoom>();
   private readonly recounts = new Map<string, ReturnType<typeof setTimeout>>();
   private reading: Promise<void> | undefined;
   private mustRepeat = false;
@@ -75,7 +75,7 @@ export class Rooms {
 
   constructor(
     private readonly calls: Calls,
-    private readonly say: (frame: ConnectRequestJson) => boolean,
+    private readonly send: (frame: ConnectRequestJson) => boolean,
     private readonly isWatched: (room: string) => boolean,
     private readonly on: RoomsEvents,
   ) {}
@@ -149,7 +149,7 @@ export class Rooms {
     for (const { id = '', room, unread, version, listVersions } of changed) {
       lists.set(id, listVersions);
       listed[room ? 'add' : 'delete'](id);
-      if (room && this.accept(id, read)) this.learn(room, unread, version, listVersions);
+      if (room && this.accept(id, read)) this.upsert(room, unread, version, listVersions);
       else if (room) this.recount(id);
     }
     if (!this.isStale) this.listVersions = [...lists.values()];
@@ -157,7 +157,7 @@ export class Rooms {
       if (listed.has(id)) {
         if (!entry.followed && !entry.room.asOf) this.follow(entry, entry.room.head);
       } else if (this.accept(id, read)) {
-        if (!isIncomplete) this.lose(id);
+        if (!isIncomplete) this.remove(id);
         else if (!entry.room.asOf) this.change(entry, { asOf: -1 });
       }
     }
@@ -195,7 +195,7 @@ export class Rooms {
     return [all, isIncomplete];
   }
 
-  private learn(json: RoomJson, count?: UnreadJson, version?: string, lists?: string[]): void {
+  private upsert(json: RoomJson, count?: UnreadJson, version?: string, lists?: string[]): void {
     const id = json.id as string;
     const before = this.known.get(id);
     const last = before?.room;
@@ -249,16 +249,16 @@ export class Rooms {
   }
 
   /** Follows a room. Resumes from the cursor if a page is watching and not too far behind, otherwise from the head. */
-  private follow(known: Known, head: number): void {
+  private follow(known: TrackedRoom, head: number): void {
     const { id } = known.room;
     const isWatched = this.isWatched(id);
-    if (!isWatched || head - known.cursor > MOST_MISSED) {
+    if (!isWatched || head - known.cursor > MAX_MISSED) {
       if (isWatched) this.on.reset(id);
       if (known.cursor && head > known.cursor) this.on.erased(id);
       known.cursor = head;
       this.on.settled(id, head);
     }
-    known.followed = this.say({ follow: { room: id, afterSeq: String(known.cursor) } });
+    known.followed = this.send({ follow: { room: id, afterSeq: String(known.cursor) } });
   }
 
   /** Called when a page has loaded the history up to `after`, and needs all later events. */
@@ -266,21 +266,21 @@ export class Rooms {
     const known = this.known.get(id);
     if (!known || after >= known.cursor || known.room.asOf) return;
     known.cursor = after;
-    known.followed = this.say({ follow: { room: id, afterSeq: String(after) } });
+    known.followed = this.send({ follow: { room: id, afterSeq: String(after) } });
   }
 
-  private lose(id: string): void {
+  private remove(id: string): void {
     this.known.delete(id);
     this.on.gone(id);
   }
 
-  hear(frame: ConnectResponseJson): void {
+  onFrame(frame: ConnectResponseJson): void {
     const { state, room = '' } = frame.ownChange ?? {};
     const ended = frame.unfollowed ?? frame.refusal;
-    if (frame.event) this.hearEvent(frame.event);
-    else if (frame.gap) this.hearGap(frame.gap);
-    else if (frame.readMark) void this.hearMark(frame.readMark.room ?? '', Number(frame.readMark.seq));
-    else if (state === 'OWN_STATE_ROOM' || state === 'OWN_STATE_ROOM_NOTIFY') void this.reread(room);
+    if (frame.event) this.onEvent(frame.event);
+    else if (frame.gap) this.onGap(frame.gap);
+    else if (frame.readMark) void this.onReadMark(frame.readMark.room ?? '', Number(frame.readMark.seq));
+    else if (state === 'OWN_STATE_ROOM' || state === 'OWN_STATE_ROOM_NOTIFY') void this.reload(room);
     else if (state === 'OWN_STATE_UNREAD_COUNTS' || state === 'OWN_STATE_UNREAD_MARK') this.recount(room);
     else if (ended?.status)
       this.followFailed(ended.room ?? '', !frame.refusal && ended.status.code === PERMISSION_DENIED);
@@ -292,24 +292,24 @@ export class Rooms {
     known.followed = false;
     // A direct message that the policy has ended stays listed, but cannot be followed.
     if (known.room.role === 'ROLE_UNSPECIFIED') return;
-    if (hasLeft) void this.reread(id);
+    if (hasLeft) void this.reload(id);
     else this.isStale = true;
   }
 
-  private hearEvent(event: EventJson): void {
+  private onEvent(event: EventJson): void {
     const known = this.known.get(event.room ?? '');
     const seq = Number(event.seq);
     if (!known || !this.isNext(known, seq)) return;
     known.cursor = seq;
-    this.on.told(known.room.id, { event });
+    this.on.received(known.room.id, { event });
     if (event.goneSeqs?.length) this.on.erased(known.room.id, event.goneSeqs);
     // The cached history may contain lost messages.
     if (event.kind === 'room_restored') this.on.erased(known.room.id);
     if (seq <= known.room.head) return;
     const isMessage = event.kind === 'message';
     const counts = isMessage && event.sender !== this.me && seq > known.room.read;
-    const namesMe = event.mentionAll || event.mentions?.includes(this.me);
-    const isMentioned = counts && namesMe;
+    const mentionsMe = event.mentionAll || event.mentions?.includes(this.me);
+    const isMentioned = counts && mentionsMe;
     const isReply = counts && Number(event.threadSeq) > 0;
     this.change(known, {
       head: seq,
@@ -323,51 +323,51 @@ export class Rooms {
       event.kind === 'redaction' || event.kind === 'edit' || event.mentionGroups?.length || event.goneSeqs?.length;
     const isDue = (isUnclear || event.threadSeq) && (known.room.unread || known.room.replies?.length);
     // All members would recount after the same event, so add jitter for about one request per millisecond.
-    if (isDue || (event.kind === 'edit' && (namesMe || event.mentionGroups?.length)))
+    if (isDue || (event.kind === 'edit' && (mentionsMe || event.mentionGroups?.length)))
       this.recount(known.room.id, Math.random() * known.room.members);
-    if (!OF_MESSAGES.has(event.kind ?? '')) void this.reread(known.room.id);
+    if (!MESSAGE_KINDS.has(event.kind ?? '')) void this.reload(known.room.id);
   }
 
-  private hearGap(gap: GapJson): void {
+  private onGap(gap: GapJson): void {
     const known = this.known.get(gap.room ?? '');
     if (!known || !this.isNext(known, Number(gap.fromSeq))) return;
     known.cursor = Number(gap.toSeq);
-    this.on.told(known.room.id, { gap });
+    this.on.received(known.room.id, { gap });
     this.change(known, { head: Math.max(known.room.head, known.cursor) });
   }
 
   /** Whether `seq` is the next one. Duplicates are dropped. A skipped seq is a server bug, and restarts the follow. */
-  private isNext(known: Known, seq: number): boolean {
+  private isNext(known: TrackedRoom, seq: number): boolean {
     if (seq === known.cursor + 1) return true;
     if (seq > known.cursor) {
       console.error(`room ${known.room.id}: ${seq} came after ${known.cursor}`);
-      this.say({ follow: { room: known.room.id, afterSeq: String(known.cursor) } });
+      this.send({ follow: { room: known.room.id, afterSeq: String(known.cursor) } });
     }
     return false;
   }
 
-  private change(known: Known, change: Partial<Room>): void {
+  private change(known: TrackedRoom, change: Partial<Room>): void {
     known.room = { ...known.room, ...change };
     this.on.changed(known.room);
   }
 
-  private async reread(id: string): Promise<void> {
+  private async reload(id: string): Promise<void> {
     const read = ++this.reads;
     delete this.get(id)?.version;
     try {
       const { room } = await this.calls.call<{ room: RoomJson }>('RoomService/GetRoom', { room: id });
       if (!this.accept(id, read)) return;
-      if ((room.peer || (room.role && room.role !== 'ROLE_UNSPECIFIED')) && !room.hidden) this.learn(room);
-      else this.lose(id);
+      if ((room.peer || (room.role && room.role !== 'ROLE_UNSPECIFIED')) && !room.hidden) this.upsert(room);
+      else this.remove(id);
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       if (error.fault.reason !== 'ROOM_UNKNOWN') this.isStale = true;
-      else if (this.accept(id, read)) this.lose(id);
+      else if (this.accept(id, read)) this.remove(id);
     }
   }
 
-  private async hearMark(id: string, seq: number): Promise<void> {
-    if (!this.known.has(id)) await this.reread(id);
+  private async onReadMark(id: string, seq: number): Promise<void> {
+    if (!this.known.has(id)) await this.reload(id);
     // A mark at seq 1 only announces a new room. Servers do not store it, so their counts would all look older than it.
     if (seq > 1) this.readUpTo(id, seq);
   }
@@ -391,7 +391,7 @@ export class Rooms {
   }
 
   /** Schedules a reload of a room's unread counts. */
-  recount(id: string, laterMs = 0): void {
+  recount(id: string, delayMs = 0): void {
     // If the count never arrives, the next sync must return this room.
     delete this.get(id)?.version;
     if (this.recounts.has(id)) return;
@@ -416,7 +416,7 @@ export class Rooms {
     };
     this.recounts.set(
       id,
-      setTimeout(() => void count().catch(failed), 200 + laterMs),
+      setTimeout(() => void count().catch(failed), 200 + delayMs),
     );
   }
 }

@@ -3,14 +3,14 @@
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import type { ConnectResponseJson, SetPresenceJson, WelcomeJson } from '../gen/hansard/v1/session_pb.ts';
 import { forgetFiles } from '../shared/files.ts';
-import { type EventJson, merge, type News, type ToPage, type ToWorker } from '../shared/news.ts';
+import { type EventJson, merge, type ToPage, type ToWorker, type Update } from '../shared/news.ts';
 import {
+  clearCaches,
   dropUnsent,
   forgetMessages,
-  forgetOthers,
   forgetPerson,
-  keepLast,
-  readLast,
+  readLastVisit,
+  saveLastVisit,
   saveUnsent,
 } from '../shared/store.ts';
 import { Calls } from './calls.ts';
@@ -27,21 +27,21 @@ const RETRY_MS = 15_000;
 /** The first feature level with SyncRooms. */
 const SYNC_LEVEL = 4;
 /** Disconnections shorter than this are not shown as offline. */
-const QUIET_MS = 1500;
-const TOLD_TOGETHER_MS = 12;
+const OFFLINE_DELAY_MS = 1500;
+const BATCH_MS = 12;
 /** The delay between a change and saving the room list for the next visit. */
-const KEEP_MS = 2000;
+const SAVE_DELAY_MS = 2000;
 /**
  * Visible pages send a heartbeat within `VISIBLE_TIMEOUT_MS`, and hidden pages once a minute. A page that is silent for
  * longer has crashed or is frozen.
  */
-const SEEN_MS = 10_000;
-const GONE_MS = 300_000;
+const VISIBLE_TIMEOUT_MS = 10_000;
+const PAGE_TIMEOUT_MS = 300_000;
 /** How long to wait for a page to confirm that it will show a notification. */
-const ANSWER_MS = 2000;
-const NOBODY: Fault = { code: UNAUTHENTICATED, reason: 'TOKEN_MISSING', message: '' };
+const NOTIFY_TIMEOUT_MS = 2000;
+const NOT_SIGNED_IN: Fault = { code: UNAUTHENTICATED, reason: 'TOKEN_MISSING', message: '' };
 /** The user's own lists, which a new page reads. */
-const LISTS: News = { savedChanged: true, scheduledChanged: true, unacknowledgedChanged: true, threadsChanged: true };
+const LISTS: Update = { savedChanged: true, scheduledChanged: true, unacknowledgedChanged: true, threadsChanged: true };
 
 export interface Port {
   post(message: ToPage): void;
@@ -51,19 +51,19 @@ interface Page {
   port: Port;
   visible: boolean;
   /** The room that the user is currently viewing. */
-  sees: string;
+  viewedRoom: string;
   /** When the page last sent a message. A page that crashes does not send `leave`. */
-  heard: number;
+  lastMessageAt: number;
   /** The rooms that the page shows. */
   watched: Set<string>;
-  news: News;
+  pending: Update;
 }
 
 export class Session {
   private readonly pages = new Map<Port, Page>();
   private readonly tokens = new TokenSource();
   private readonly calls = new Calls(
-    frame => this.link.say(frame),
+    frame => this.link.send(frame),
     () => this.halted(),
   );
   private readonly rooms: Rooms;
@@ -71,7 +71,7 @@ export class Session {
   private readonly provisional: Provisional = new Provisional(this.calls, {
     save: entry => saveUnsent(entry).catch(() => undefined),
     drop: id => dropUnsent(id).catch(() => undefined),
-    changed: () => this.tell({ provisional: this.provisional.marks() }),
+    changed: () => this.broadcast({ provisional: this.provisional.marks() }),
     failed: entry => {
       // The outbox may still wait for the event of the lost copy.
       this.outbox.forget(entry.id);
@@ -80,59 +80,59 @@ export class Session {
   });
   private readonly link: Link;
   private readonly presence = new Map<string, { availability: string; until: number }>();
-  private state: News['link'] = 'connecting';
-  private fault: News['fault'];
+  private state: Update['link'] = 'connecting';
+  private fault: Update['fault'];
   private me = '';
   private routers: string[] = [];
-  private office: News['office'];
+  private office: Update['office'];
   private level = 0;
   private lists: ListVersions = {};
-  private begun = false;
+  private hasStarted = false;
   private listed = false;
-  private own: SetPresenceJson = { availability: 'AVAILABILITY_AVAILABLE' };
+  private ownPresence: SetPresenceJson = { availability: 'AVAILABILITY_AVAILABLE' };
   private readonly restored = this.restore();
-  private keeping: ReturnType<typeof setTimeout> | undefined;
-  private telling: ReturnType<typeof setTimeout> | undefined;
-  private quiet: ReturnType<typeof setTimeout> | undefined;
+  private saveTimer: ReturnType<typeof setTimeout> | undefined;
+  private batchTimer: ReturnType<typeof setTimeout> | undefined;
+  private offlineTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(home: string) {
     this.link = new Link(home, 'hansard-web/1', fresh => this.tokens.get(fresh), {
       up: welcome => {
-        this.learnLevel(welcome);
+        this.setLevel(welcome);
         void this.up(welcome);
       },
-      frame: frame => this.hear(frame),
+      frame: frame => this.onFrame(frame),
       down: () => this.down(),
       signedOut: fault => this.signedOut(fault),
       halted: () => this.halted(),
     });
     this.rooms = new Rooms(
       this.calls,
-      frame => this.link.say(frame),
+      frame => this.link.send(frame),
       room => [...this.pages.values()].some(page => page.watched.has(room)),
       {
         changed: room => {
-          this.tell({ rooms: [room] });
-          this.keep();
+          this.broadcast({ rooms: [room] });
+          this.scheduleSave();
         },
-        gone: room => this.tell({ gone: [room] }),
-        told: (room, { event, gap }) => {
-          if (event) this.outbox.seen(event, this.me);
+        gone: room => this.broadcast({ gone: [room] }),
+        received: (room, { event, gap }) => {
+          if (event) this.outbox.onEvent(event, this.me);
           this.provisional.observe({ events: event ? [event] : [], gaps: gap ? [gap] : [] });
           for (const page of this.pages.values()) {
             // Erased messages may appear in any list, so every page gets those events.
             if (page.watched.has(room) || event?.goneSeqs?.length)
-              this.tellPage(page, { events: [event ? { room, event } : { room, gap }] });
+              this.queueUpdate(page, { events: [event ? { room, event } : { room, gap }] });
           }
-          if (event && this.changesUnacknowledged(event)) this.tell({ unacknowledgedChanged: true });
-          if (event && this.isNews(event)) void this.notify(event);
+          if (event && this.changesUnacknowledged(event)) this.broadcast({ unacknowledgedChanged: true });
+          if (event && this.isNewMessage(event)) void this.notify(event);
         },
-        reset: room => this.tell({ reset: [room] }),
+        reset: room => this.broadcast({ reset: [room] }),
         settled: (room, seq) => this.outbox.settle(room, seq),
         erased: (room, seqs) => {
           void forgetMessages(room, seqs).catch(() => undefined);
           // A failover puts the room's scheduled messages on hold.
-          if (!seqs && this.lists.scheduledChanged !== '') this.tell({ scheduledChanged: true });
+          if (!seqs && this.lists.scheduledChanged !== '') this.broadcast({ scheduledChanged: true });
         },
       },
     );
@@ -143,13 +143,13 @@ export class Session {
         const unsent = this.outbox.list();
         // Pages read their scheduled messages again when one has passed through the outbox.
         if (unsent.some(({ body }) => body.sendAt || body.cancels)) delete this.lists.scheduledChanged;
-        this.tell({ unsent });
+        this.broadcast({ unsent });
       },
       this.provisional,
     );
     setInterval(() => {
-      for (const { port, heard } of this.pages.values())
-        if (performance.now() - heard > GONE_MS) this.pages.delete(port);
+      for (const { port, lastMessageAt } of this.pages.values())
+        if (performance.now() - lastMessageAt > PAGE_TIMEOUT_MS) this.pages.delete(port);
       const isStale = this.rooms.isStale || this.office?.alone;
       if (isStale && this.link.isUp && [...this.pages.values()].some(page => page.visible)) void this.refresh(false);
     }, RETRY_MS);
@@ -157,45 +157,55 @@ export class Session {
   }
 
   join(port: Port): void {
-    this.pages.set(port, { port, visible: true, sees: '', heard: performance.now(), watched: new Set(), news: {} });
+    this.pages.set(port, {
+      port,
+      visible: true,
+      viewedRoom: '',
+      lastMessageAt: performance.now(),
+      watched: new Set(),
+      pending: {},
+    });
   }
 
-  async hearPage(port: Port, said: ToWorker): Promise<void> {
+  async onPageMessage(port: Port, message: ToWorker): Promise<void> {
     const page = this.pages.get(port);
     if (!page) return;
-    page.heard = performance.now();
-    switch (said.do) {
+    page.lastMessageAt = performance.now();
+    switch (message.do) {
       case 'alive':
         return page.port.post({ alive: true });
       case 'begin':
-        return this.begin(page, said);
+        return this.begin(page, message);
       case 'call':
-        return this.callFor(page, said);
+        return this.callFor(page, message);
       case 'token':
-        return page.port.post({ answer: said.id, body: await this.tokens.get(false).then(tokenOf) });
+        return page.port.post({ answer: message.id, body: await this.tokens.get(false).then(tokenOf) });
       case 'send':
-        this.outbox.add(said.unsent);
-        return this.tellPage(page, { taken: [said.unsent.id] });
+        this.outbox.add(message.unsent);
+        return this.queueUpdate(page, { taken: [message.unsent.id] });
       case 'forget':
-        return this.outbox.forget(said.id);
+        return this.outbox.forget(message.id);
       case 'watch':
-        page.watched.add(said.room);
+        page.watched.add(message.room);
         await this.restored;
-        return this.rooms.watch(said.room, said.after);
+        return this.rooms.watch(message.room, message.after);
       case 'unwatch':
-        page.watched.delete(said.room);
+        page.watched.delete(message.room);
         return;
       case 'typing':
-        this.link.say({ typing: { room: said.room } });
+        this.link.send({ typing: { room: message.room } });
         return;
       case 'presence':
-        this.own = { availability: said.availability, ...(said.until ? { answerAt: said.until } : {}) };
-        this.link.say({ presence: this.own });
+        this.ownPresence = {
+          availability: message.availability,
+          ...(message.until ? { answerAt: message.until } : {}),
+        };
+        this.link.send({ presence: this.ownPresence });
         return;
       case 'look':
-        page.visible = said.visible;
-        page.sees = said.sees;
-        if (said.visible) this.link.wake();
+        page.visible = message.visible;
+        page.viewedRoom = message.sees;
+        if (message.visible) this.link.wake();
         return;
       case 'refresh':
         return this.refresh();
@@ -209,7 +219,7 @@ export class Session {
 
   /** Restores the cached state, so that rooms can be read and written to before the network is available. */
   private async restore(): Promise<void> {
-    const last = await readLast().catch(() => undefined);
+    const last = await readLastVisit().catch(() => undefined);
     if (!last || this.me) return;
     this.me = this.rooms.me = last.person;
     this.rooms.restore(last.rooms);
@@ -217,19 +227,20 @@ export class Session {
     await this.outbox.load(last.person);
   }
 
-  private keep(): void {
-    this.keeping ??= setTimeout(() => {
-      this.keeping = undefined;
-      if (this.me && this.listed) void keepLast({ person: this.me, rooms: this.rooms.list() }).catch(() => undefined);
-    }, KEEP_MS);
+  private scheduleSave(): void {
+    this.saveTimer ??= setTimeout(() => {
+      this.saveTimer = undefined;
+      if (this.me && this.listed)
+        void saveLastVisit({ person: this.me, rooms: this.rooms.list() }).catch(() => undefined);
+    }, SAVE_DELAY_MS);
   }
 
   private async begin(page: Page, { token, signedIn }: Extract<ToWorker, { do: 'begin' }>): Promise<void> {
     await this.restored;
     if (signedIn) this.tokens.forget();
-    const isOther = this.tokens.give(token) || signedIn;
+    const isOther = this.tokens.setPasted(token) || signedIn;
     if (isOther) this.link.end();
-    this.tellPage(page, {
+    this.queueUpdate(page, {
       link: this.state,
       fault: this.fault,
       me: this.me,
@@ -241,49 +252,49 @@ export class Session {
       ...LISTS,
       unsent: this.outbox.list(),
       provisional: this.provisional.marks(),
-      presence: [...this.presence] as News['presence'] & object,
+      presence: [...this.presence] as Update['presence'] & object,
     });
-    if (isOther || this.state === 'signed-out' || this.state === 'notice' || !this.begun) {
-      this.begun = true;
+    if (isOther || this.state === 'signed-out' || this.state === 'notice' || !this.hasStarted) {
+      this.hasStarted = true;
       this.fault = undefined;
-      this.become('connecting');
-      this.waitQuietly();
+      this.setState('connecting');
+      this.startOfflineTimer();
       this.link.begin();
     }
   }
 
-  private waitQuietly(): void {
-    clearTimeout(this.quiet);
-    this.quiet = setTimeout(() => this.become('offline'), QUIET_MS);
+  private startOfflineTimer(): void {
+    clearTimeout(this.offlineTimer);
+    this.offlineTimer = setTimeout(() => this.setState('offline'), OFFLINE_DELAY_MS);
   }
 
-  private async callFor(page: Page, said: Extract<ToWorker, { do: 'call' }>): Promise<void> {
-    const { id, method, body, once } = said;
+  private async callFor(page: Page, message: Extract<ToWorker, { do: 'call' }>): Promise<void> {
+    const { id, method, body, once } = message;
     const isList = /\/List(Saved|Scheduled|Unacknowledged)$/.test(method);
     try {
       const { room = '', requestId = '', ...fields } = body as Record<string, string>;
       const { seq, targetSeq } = fields;
       // A failover may happen before the response arrives, and must not bring the message back.
       if (method === REDACT) this.provisional.deleted(room, [targetSeq]);
-      type Answer = { commit?: CommitJson; events?: EventJson[]; nextPageToken?: string; incomplete?: boolean };
-      const answer = await this.calls.call<Answer>(method, body, once);
+      type CallResponse = { commit?: CommitJson; events?: EventJson[]; nextPageToken?: string; incomplete?: boolean };
+      const response = await this.calls.call<CallResponse>(method, body, once);
       // Versions cover only a list's first page.
-      if (isList && (answer.nextPageToken || answer.incomplete)) this.lists = {};
-      if (/\/List(History|Thread)$/.test(method)) this.provisional.observe(answer);
-      if (answer.commit?.provisional) {
+      if (isList && (response.nextPageToken || response.incomplete)) this.lists = {};
+      if (/\/List(History|Thread)$/.test(method)) this.provisional.observe(response);
+      if (response.commit?.provisional) {
         const sent = { id: requestId, person: this.me, room, method, body: fields, written: Date.now() };
-        void this.provisional.acknowledged(sent, answer.commit);
+        void this.provisional.acknowledged(sent, response.commit);
       }
-      page.port.post({ answer: id, body: answer });
+      page.port.post({ answer: id, body: response });
       if (method === 'MessageService/MarkRead') this.rooms.readUpTo(room, Number(seq));
       if (method === 'MessageService/MarkUnread') this.rooms.markUnread(room, Number(seq));
       if (/\/(MarkRepliesRead|MarkMentionRead|FollowThread)$/.test(method)) {
         this.rooms.recount(room);
-        this.tell({ threadsChanged: true });
+        this.broadcast({ threadsChanged: true });
       }
       // Routers notify only the user's other sessions, and all tabs share this session.
-      if (method === 'MessageService/SaveMessage') this.tell({ savedChanged: true });
-      if (/\/(ScheduleMessage|CancelScheduled)$/.test(method)) this.tell({ scheduledChanged: true });
+      if (method === 'MessageService/SaveMessage') this.broadcast({ savedChanged: true });
+      if (/\/(ScheduleMessage|CancelScheduled)$/.test(method)) this.broadcast({ scheduledChanged: true });
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       if (isList) this.lists = {};
@@ -294,18 +305,18 @@ export class Session {
   /** Catches up after changes may have been missed. */
   private async resync(): Promise<void> {
     await this.refresh();
-    const news = changedLists(this.lists, this.rooms.listVersions);
+    const update = changedLists(this.lists, this.rooms.listVersions);
     // Threads are read only while a page shows them.
-    for (const page of this.pages.values()) this.tellPage(page, { ...news, threadsChanged: true });
+    for (const page of this.pages.values()) this.queueUpdate(page, { ...update, threadsChanged: true });
   }
 
   private refresh(repeat = true): Promise<void> {
     // The pong reports whether the office is isolated.
-    if (this.office) this.link.say({ ping: {} });
+    if (this.office) this.link.send({ ping: {} });
     return this.rooms.refresh(repeat).then(
       () => {
         this.listed = true;
-        this.tell({ listed: true });
+        this.broadcast({ listed: true });
       },
       // The list is now stale, and will be refreshed again.
       () => undefined,
@@ -313,26 +324,26 @@ export class Session {
   }
 
   private async up({ person = '', alternates = [], site = '', hasHomes, alone }: WelcomeJson): Promise<void> {
-    clearTimeout(this.quiet);
+    clearTimeout(this.offlineTimer);
     this.routers = alternates.map(address => new URL(address.replace(/^ws/, 'http')).origin);
     this.office = hasHomes ? { site, alone } : undefined;
     // The room list reports which rooms are unreachable.
-    this.calls.onOld = this.office && (() => void this.rooms.refresh(false).catch(() => undefined));
-    this.tell({ routers: this.routers, office: this.office });
+    this.calls.onStale = this.office && (() => void this.rooms.refresh(false).catch(() => undefined));
+    this.broadcast({ routers: this.routers, office: this.office });
     if (person !== this.me) {
       // The previous user may not have signed out.
-      this.change(person);
-      this.tell({ me: person });
+      this.switchUser(person);
+      this.broadcast({ me: person });
     }
     this.calls.begin();
-    this.link.say({ presence: this.own });
+    this.link.send({ presence: this.ownPresence });
     void this.resync();
     await this.outbox.load(person);
-    this.become('up');
+    this.setState('up');
   }
 
   /** Resets the session for a different user, or for no user. The previous user's pending calls are rejected. */
-  private change(person: string, fault = NOBODY): void {
+  private switchUser(person: string, fault = NOT_SIGNED_IN): void {
     // Calls made before any user was known are sent as the user who signs in.
     if (this.me || !person) this.calls.refuseAll(fault);
     this.rooms.clear();
@@ -340,29 +351,29 @@ export class Session {
     this.outbox.clear(person);
     this.provisional.clear();
     this.listed = false;
-    this.own = { availability: 'AVAILABILITY_AVAILABLE' };
+    this.ownPresence = { availability: 'AVAILABILITY_AVAILABLE' };
     this.me = this.rooms.me = person;
-    void forgetOthers().catch(() => undefined);
+    void clearCaches().catch(() => undefined);
   }
 
   private down(): void {
     this.calls.pause();
     this.rooms.pause();
     this.presence.clear();
-    this.waitQuietly();
+    this.startOfflineTimer();
   }
 
   private halted(): void {
     this.link.end();
-    clearTimeout(this.quiet);
-    this.become('notice');
+    clearTimeout(this.offlineTimer);
+    this.setState('notice');
   }
 
-  private signedOut(fault: News['fault']): void {
-    clearTimeout(this.quiet);
-    this.change('', fault);
+  private signedOut(fault: Update['fault']): void {
+    clearTimeout(this.offlineTimer);
+    this.switchUser('', fault);
     this.fault = fault;
-    this.become('signed-out');
+    this.setState('signed-out');
   }
 
   private async signOut(): Promise<void> {
@@ -372,42 +383,42 @@ export class Session {
     this.signedOut(undefined);
   }
 
-  private become(state: News['link']): void {
+  private setState(state: Update['link']): void {
     this.state = state;
-    this.tell({ link: state, fault: this.fault, me: this.me });
+    this.broadcast({ link: state, fault: this.fault, me: this.me });
   }
 
-  private learnLevel({ featureLevel = 0 }: { featureLevel?: number }): void {
-    if (featureLevel !== this.level) this.tell({ level: featureLevel });
+  private setLevel({ featureLevel = 0 }: { featureLevel?: number }): void {
+    if (featureLevel !== this.level) this.broadcast({ level: featureLevel });
     this.level = featureLevel;
     this.rooms.canSync = featureLevel >= SYNC_LEVEL;
   }
 
-  private hear(frame: ConnectResponseJson): void {
-    if (frame.pong) this.learnLevel(frame.pong);
+  private onFrame(frame: ConnectResponseJson): void {
+    if (frame.pong) this.setLevel(frame.pong);
     if (frame.reply) {
-      this.calls.answer(frame.reply);
+      this.calls.onReply(frame.reply);
     } else if (frame.pong && this.office) {
       this.office = { ...this.office, alone: frame.pong.alone };
-      this.tell({ office: this.office });
+      this.broadcast({ office: this.office });
     } else if (frame.typing) {
-      this.tell({ typing: [{ room: frame.typing.room ?? '', person: frame.typing.person ?? '' }] });
+      this.broadcast({ typing: [{ room: frame.typing.room ?? '', person: frame.typing.person ?? '' }] });
     } else if (frame.presence) {
       const { person = '', availability = 'AVAILABILITY_AVAILABLE', answerAt } = frame.presence;
-      const told = { availability, until: answerAt ? Date.parse(answerAt) : 0 };
-      this.presence.set(person, told);
-      this.tell({ presence: [[person, told]] });
+      const presence = { availability, until: answerAt ? Date.parse(answerAt) : 0 };
+      this.presence.set(person, presence);
+      this.broadcast({ presence: [[person, presence]] });
     } else if (frame.ownChange?.state === 'OWN_STATE_ROOM_LIST') {
       void this.resync();
     } else if (frame.ownChange?.state === 'OWN_STATE_SAVED') {
-      this.tell({ savedChanged: true });
+      this.broadcast({ savedChanged: true });
     } else if (frame.ownChange?.state === 'OWN_STATE_SCHEDULED') {
-      this.tell({ scheduledChanged: true });
+      this.broadcast({ scheduledChanged: true });
     } else if (frame.ownChange?.state === 'OWN_STATE_SETTINGS') {
-      this.tell({ settingsChanged: true });
+      this.broadcast({ settingsChanged: true });
     } else {
-      if (frame.ownChange?.state === 'OWN_STATE_UNREAD_MARK') this.tell({ threadsChanged: true });
-      this.rooms.hear(frame);
+      if (frame.ownChange?.state === 'OWN_STATE_UNREAD_MARK') this.broadcast({ threadsChanged: true });
+      this.rooms.onFrame(frame);
     }
   }
 
@@ -416,7 +427,7 @@ export class Session {
   }
 
   /** Whether the event is a new message from another user, as opposed to one replayed after a reconnect. */
-  private isNews(event: EventJson): boolean {
+  private isNewMessage(event: EventJson): boolean {
     const head = this.rooms.get(event.room ?? '')?.head ?? 0;
     return event.kind === 'message' && event.sender !== this.me && Number(event.seq) > head;
   }
@@ -427,31 +438,33 @@ export class Session {
    */
   private async notify(event: EventJson): Promise<void> {
     const pages = [...this.pages.values()];
-    const isSeen = (page: Page): boolean => page.visible && performance.now() - page.heard < SEEN_MS;
-    if (!event.call && pages.some(page => isSeen(page) && page.sees === event.room)) return;
-    pages.sort((a, b) => Number(isSeen(b)) - Number(isSeen(a)) || b.heard - a.heard);
+    const isSeen = (page: Page): boolean => page.visible && performance.now() - page.lastMessageAt < VISIBLE_TIMEOUT_MS;
+    if (!event.call && pages.some(page => isSeen(page) && page.viewedRoom === event.room)) return;
+    pages.sort((a, b) => Number(isSeen(b)) - Number(isSeen(a)) || b.lastMessageAt - a.lastMessageAt);
     for (const page of pages) {
-      const asked = performance.now();
-      this.tellPage(page, { notify: [event] });
-      await new Promise(resolve => setTimeout(resolve, ANSWER_MS));
-      if (page.heard > asked) return;
+      const sentAt = performance.now();
+      this.queueUpdate(page, { notify: [event] });
+      await new Promise(resolve => setTimeout(resolve, NOTIFY_TIMEOUT_MS));
+      if (page.lastMessageAt > sentAt) return;
     }
   }
 
-  private tell(news: News): void {
-    forgetChanged(this.lists, news);
-    for (const page of this.pages.values()) this.tellPage(page, news);
+  private broadcast(update: Update): void {
+    forgetChanged(this.lists, update);
+    for (const page of this.pages.values()) this.queueUpdate(page, update);
   }
 
   /** Queues an update for a page. Updates are batched briefly, so that the page renders once. */
-  private tellPage(page: Page, news: News): void {
-    merge(page.news, news);
-    this.telling ??= setTimeout(() => {
-      this.telling = undefined;
-      for (const { port, news } of this.pages.values()) if (Object.keys(news).length) port.post({ news });
-      for (const page of this.pages.values()) page.news = {};
-    }, TOLD_TOGETHER_MS);
+  private queueUpdate(page: Page, update: Update): void {
+    merge(page.pending, update);
+    this.batchTimer ??= setTimeout(() => {
+      this.batchTimer = undefined;
+      for (const { port, pending: update } of this.pages.values())
+        if (Object.keys(update).length) port.post({ news: update });
+      for (const page of this.pages.values()) page.pending = {};
+    }, BATCH_MS);
   }
 }
 
-const tokenOf = (got: Token): { token: string } => (typeof got === 'object' && 'token' in got ? got : { token: '' });
+const tokenOf = (token: Token): { token: string } =>
+  typeof token === 'object' && 'token' in token ? token : { token: '' };

@@ -1,18 +1,18 @@
 // The session token. It is obtained with the browser's cookie from the router that served the page, and kept in memory.
 import type { StatusJson } from '../gen/google/rpc/status_pb.ts';
-import { askTime, clusterNow, learnTime } from '../shared/clock.ts';
+import { clusterNow, ensureClockSynced, syncClock } from '../shared/clock.ts';
 import { faultOf } from './fault.ts';
 import type { Token } from './link.ts';
 
-const EARLY_MS = 90_000;
+const REFRESH_MARGIN_MS = 90_000;
 
 export class TokenSource {
-  private current: { token: string; ends: number } | undefined;
+  private current: { token: string; expiresAt: number } | undefined;
   /** A token that the user pasted, for clusters without another way to sign in. */
   private pasted: string | undefined;
 
   /** Sets the pasted token. Returns whether it changed. */
-  give(token: string | undefined): boolean {
+  setPasted(token: string | undefined): boolean {
     if (!token || token === this.pasted) return false;
     this.pasted = token;
     return true;
@@ -25,27 +25,27 @@ export class TokenSource {
 
   async get(fresh: boolean): Promise<Token> {
     if (this.pasted) {
-      await askTime();
+      await ensureClockSynced();
       return fresh ? 'signed-out' : { token: this.pasted };
     }
-    if (!fresh && this.current && this.current.ends - EARLY_MS > clusterNow()) return this.current;
-    let answer: Response;
+    if (!fresh && this.current && this.current.expiresAt - REFRESH_MARGIN_MS > clusterNow()) return this.current;
+    let response: Response;
     try {
-      answer = await fetch('/v1/session/token', { method: 'POST', signal: AbortSignal.timeout(8000) });
+      response = await fetch('/v1/session/token', { method: 'POST', signal: AbortSignal.timeout(8000) });
     } catch {
       // The current token may still work at another router.
       return !fresh && this.current ? this.current : 'unreachable';
     }
-    learnTime(answer);
-    if (answer.status === 403) {
+    syncClock(response);
+    if (response.status === 403) {
       // For example, an external user at a router that serves only employees.
-      const fault = faultOf((await answer.json().catch(() => undefined)) as StatusJson | undefined);
+      const fault = faultOf((await response.json().catch(() => undefined)) as StatusJson | undefined);
       if (fault.reason) return { fault };
     }
-    if (answer.status === 401 || answer.status === 403 || answer.status === 404) return 'signed-out';
-    if (!answer.ok) return 'unreachable';
-    const { token, expires } = (await answer.json()) as { token: string; expires: string };
-    this.current = { token, ends: Date.parse(expires) };
+    if (response.status === 401 || response.status === 403 || response.status === 404) return 'signed-out';
+    if (!response.ok) return 'unreachable';
+    const { token, expires } = (await response.json()) as { token: string; expires: string };
+    this.current = { token, expiresAt: Date.parse(expires) };
     return this.current;
   }
 

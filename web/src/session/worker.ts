@@ -9,7 +9,7 @@ const session = new Session(home);
 function join(port: Pick<MessagePort, 'postMessage' | 'onmessage'>): void {
   const page: Port = { post: message => port.postMessage(message) };
   session.join(page);
-  port.onmessage = ({ data }: MessageEvent<ToWorker>) => void session.hearPage(page, data);
+  port.onmessage = ({ data }: MessageEvent<ToWorker>) => void session.onPageMessage(page, data);
 }
 
 if ('onconnect' in self) {

@@ -5,7 +5,7 @@
 let ahead: number | undefined;
 
 /** Updates the clock offset from the `Date` header of a router's response. */
-export function learnTime({ headers }: Response): void {
+export function syncClock({ headers }: Response): void {
   const time = Date.parse(headers.get('date') ?? '');
   if (time) ahead = Date.now() - time;
 }
@@ -13,8 +13,8 @@ export function learnTime({ headers }: Response): void {
 export const clusterNow = (): number => Date.now() - (ahead ?? 0);
 
 /** Fetches the time from a router, unless the offset is already known. */
-export async function askTime(): Promise<void> {
+export async function ensureClockSynced(): Promise<void> {
   if (ahead !== undefined) return;
-  const answer = fetch('/icon.svg', { method: 'HEAD', cache: 'no-store', signal: AbortSignal.timeout(4000) });
-  await answer.then(learnTime, () => undefined);
+  const response = fetch('/icon.svg', { method: 'HEAD', cache: 'no-store', signal: AbortSignal.timeout(4000) });
+  await response.then(syncClock, () => undefined);
 }

@@ -2,7 +2,7 @@
 import { type DBSchema, type IDBPDatabase, openDB } from 'idb';
 import type { SentFile } from './news.ts';
 
-export interface Kept extends SentFile {
+export interface StoredFile extends SentFile {
   id: string;
   person: string;
   place: string;
@@ -15,7 +15,7 @@ export interface Kept extends SentFile {
 }
 
 interface Schema extends DBSchema {
-  files: { key: string; value: Kept };
+  files: { key: string; value: StoredFile };
 }
 
 let opened: Promise<IDBPDatabase<Schema>> | undefined;
@@ -32,15 +32,15 @@ function open(): Promise<IDBPDatabase<Schema>> {
   return opened;
 }
 
-export async function keepFile(file: Kept): Promise<void> {
+export async function storeFile(file: StoredFile): Promise<void> {
   await (await open()).put('files', file);
 }
 
-export async function changeFile(id: string, changed: Partial<Kept>): Promise<void> {
+export async function changeFile(id: string, changed: Partial<StoredFile>): Promise<void> {
   const tx = (await open()).transaction('files', 'readwrite');
-  const kept = await tx.store.get(id);
+  const stored = await tx.store.get(id);
   // The file may be missing because it was too large for the browser's storage.
-  if (kept) void tx.store.put({ ...kept, ...changed });
+  if (stored) void tx.store.put({ ...stored, ...changed });
   await tx.done;
 }
 
@@ -48,13 +48,13 @@ export async function dropFile(id: string): Promise<void> {
   await (await open()).delete('files', id);
 }
 
-export async function isFileKept(id: string): Promise<boolean> {
+export async function isFileStored(id: string): Promise<boolean> {
   return (await (await open()).getKey('files', id)) !== undefined;
 }
 
-export async function readFiles(person: string): Promise<Kept[]> {
+export async function readFiles(person: string): Promise<StoredFile[]> {
   const all = await (await open()).getAll('files');
-  return all.filter(kept => kept.person === person).sort((a, b) => a.order - b.order);
+  return all.filter(stored => stored.person === person).sort((a, b) => a.order - b.order);
 }
 
 /** Deletes all of a user's files when they sign out. */

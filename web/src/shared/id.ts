@@ -3,7 +3,7 @@
  * duplicate check for an id above all of the sender's earlier ids. Unlike `crypto.randomUUID`, this works without
  * HTTPS.
  */
-export function drawId(now: number = Date.now()): string {
+export function generateId(now: number = Date.now()): string {
   return Math.max(now, 0).toString(16).padStart(12, '0') + hex(crypto.getRandomValues(new Uint8Array(10)));
 }
 

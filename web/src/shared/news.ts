@@ -110,7 +110,7 @@ export interface Presence {
 }
 
 /** Whether the room is a DM or a group DM. These are named after their members. */
-export const isTalk = ({ peer, peers }: Room): boolean => Boolean(peer || peers);
+export const isDm = ({ peer, peers }: Room): boolean => Boolean(peer || peers);
 
 /** Whether the room is the user's notes, which is a group DM without other members. */
 export const isNotes = ({ peers }: Pick<Room, 'peers'>): boolean => peers?.length === 0;
@@ -131,7 +131,7 @@ export interface Office {
 }
 
 /** An update to the state that all pages share. Absent fields are unchanged. */
-export interface News {
+export interface Update {
   link?: LinkState;
   /** The reason why the user must sign in again. */
   fault?: Fault | undefined;
@@ -187,11 +187,11 @@ export type ToWorker =
   | { do: 'sign-out' }
   | { do: 'leave' };
 
-export type ToPage = { news: News } | { answer: number; body?: object; fault?: Fault } | { alive: true };
+export type ToPage = { news: Update } | { answer: number; body?: object; fault?: Fault } | { alive: true };
 
 /** Merges a later update into an earlier update. */
-export function merge(into: News, news: News): void {
-  const { rooms, gone, taken, presence, typing, events, reset, notify, ...latest } = news;
+export function merge(into: Update, update: Update): void {
+  const { rooms, gone, taken, presence, typing, events, reset, notify, ...latest } = update;
   Object.assign(into, latest);
   if (rooms) {
     const newer = new Set(rooms.map(room => room.id));

@@ -2,7 +2,7 @@
 import { type DBSchema, type IDBPDatabase, openDB } from 'idb';
 import type { ListHistoryResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
-import type { Chosen } from '../model/mentions.ts';
+import type { PickedMention } from '../model/mentions.ts';
 import type { Room, Unsent } from './news.ts';
 
 export interface Draft {
@@ -11,7 +11,7 @@ export interface Draft {
   place: string;
   text: string;
   /** The mentions that were picked from the suggestions. */
-  chosen?: readonly Chosen[] | undefined;
+  chosen?: readonly PickedMention[] | undefined;
   /** The seq of the message being edited. */
   edits?: number | undefined;
   /** The deadline for read confirmations. */
@@ -21,7 +21,7 @@ export interface Draft {
 }
 
 /** The user and rooms of the last visit. */
-export interface Last {
+export interface LastVisit {
   person: string;
   rooms: Room[];
 }
@@ -29,7 +29,7 @@ export interface Last {
 interface Schema extends DBSchema {
   unsent: { key: number; value: Unsent; indexes: { id: string } };
   drafts: { key: [string, string]; value: Draft };
-  last: { key: string; value: Last };
+  last: { key: string; value: LastVisit };
   history: { key: string; value: ListHistoryResponseJson };
   people: { key: string; value: PersonJson };
 }
@@ -53,11 +53,11 @@ function open(): Promise<IDBPDatabase<Schema>> {
 }
 
 /** Adds a change to the outbox and deletes its draft in one transaction, so that a reload finds exactly one of them. */
-export async function keepUnsent(unsent: Unsent, place: string, instead?: string): Promise<Unsent> {
+export async function addUnsent(unsent: Unsent, place: string, replacesId?: string): Promise<Unsent> {
   const tx = (await open()).transaction(['unsent', 'drafts'], 'readwrite', { durability: 'strict' });
   const order = tx.objectStore('unsent').add(unsent);
   void tx.objectStore('drafts').delete([unsent.person, place]);
-  if (instead) void deleteById(tx.objectStore('unsent').index('id'), instead);
+  if (replacesId) void deleteById(tx.objectStore('unsent').index('id'), replacesId);
   await tx.done;
   return { ...unsent, order: await order };
 }
@@ -95,7 +95,7 @@ export async function readDrafts(person: string): Promise<Draft[]> {
   return (await open()).getAll('drafts', IDBKeyRange.bound([person], [person, []]));
 }
 
-export async function keepDraft(draft: Draft): Promise<void> {
+export async function saveDraft(draft: Draft): Promise<void> {
   const tx = (await open()).transaction('drafts', 'readwrite');
   void (draft.text || draft.edits || draft.acknowledgeBy
     ? tx.store.put(draft)
@@ -105,15 +105,15 @@ export async function keepDraft(draft: Draft): Promise<void> {
   await tx.done;
 }
 
-export async function keepLast(last: Last): Promise<void> {
+export async function saveLastVisit(last: LastVisit): Promise<void> {
   await (await open()).put('last', last, 'last');
 }
 
-export async function readLast(): Promise<Last | undefined> {
+export async function readLastVisit(): Promise<LastVisit | undefined> {
   return (await open()).get('last', 'last');
 }
 
-export async function keepHistory(room: string, page: ListHistoryResponseJson): Promise<void> {
+export async function saveHistory(room: string, page: ListHistoryResponseJson): Promise<void> {
   await (await open()).put('history', page, room);
 }
 
@@ -125,12 +125,12 @@ export async function readHistory(room: string): Promise<ListHistoryResponseJson
 export async function forgetMessages(room: string, seqs?: readonly string[]): Promise<void> {
   const tx = (await open()).transaction('history', 'readwrite');
   const page = await tx.store.get(room);
-  const left = page?.events?.filter(({ seq = '' }) => seqs && !seqs.includes(seq)) ?? [];
-  void (left.length ? tx.store.put({ ...page, events: left, reactions: [] }, room) : tx.store.delete(room));
+  const remaining = page?.events?.filter(({ seq = '' }) => seqs && !seqs.includes(seq)) ?? [];
+  void (remaining.length ? tx.store.put({ ...page, events: remaining, reactions: [] }, room) : tx.store.delete(room));
   await tx.done;
 }
 
-export async function keepPeople(people: PersonJson[]): Promise<void> {
+export async function savePeople(people: PersonJson[]): Promise<void> {
   const tx = (await open()).transaction('people', 'readwrite');
   for (const person of people) void tx.store.put(person);
   await tx.done;
@@ -141,7 +141,7 @@ export async function readPeople(): Promise<PersonJson[]> {
 }
 
 /** Clears the cached data when the signed-in user changes. Drafts and the outbox are kept. */
-export async function forgetOthers(): Promise<void> {
+export async function clearCaches(): Promise<void> {
   const tx = (await open()).transaction(['last', 'history', 'people'], 'readwrite');
   for (const name of ['last', 'history', 'people'] as const) void tx.objectStore(name).clear();
   await tx.done;
@@ -149,7 +149,7 @@ export async function forgetOthers(): Promise<void> {
 
 /** Clears the cached data, and the user's drafts and outbox, when they sign out. */
 export async function forgetPerson(person: string): Promise<void> {
-  await forgetOthers();
+  await clearCaches();
   const unsent = await readUnsent(person);
   const tx = (await open()).transaction(['unsent', 'drafts'], 'readwrite');
   for (const { order } of unsent) void tx.objectStore('unsent').delete(order as number);

@@ -4,19 +4,19 @@ import { onPush } from './push.ts';
 
 declare function addEventListener(
   type: 'push' | 'sync' | 'message',
-  hear: (event: { data?: { text(): string } | null; waitUntil(work: Promise<unknown>): void }) => void,
+  listener: (event: { data?: { text(): string } | null; waitUntil(work: Promise<unknown>): void }) => void,
 ): void;
 
 /** A page that reports that it is closing takes a moment to unload, and may still send its message. */
-const LEAVING_MS = 2000;
+const UNLOAD_DELAY_MS = 2000;
 
 /** Runs tasks one at a time, so that two tasks cannot show the same notification. */
-const inTurn = (work: () => Promise<void>): Promise<unknown> => navigator.locks.request('notify', work);
+const exclusively = (work: () => Promise<void>): Promise<unknown> => navigator.locks.request('notify', work);
 
 addEventListener('push', event =>
-  event.waitUntil(Promise.allSettled([inTurn(() => onPush(event.data?.text())), inTurn(flush)])),
+  event.waitUntil(Promise.allSettled([exclusively(() => onPush(event.data?.text())), exclusively(flush)])),
 );
-addEventListener('sync', event => event.waitUntil(inTurn(flush)));
+addEventListener('sync', event => event.waitUntil(exclusively(flush)));
 addEventListener('message', event =>
-  event.waitUntil(new Promise(resolve => setTimeout(resolve, LEAVING_MS)).then(() => inTurn(flush))),
+  event.waitUntil(new Promise(resolve => setTimeout(resolve, UNLOAD_DELAY_MS)).then(() => exclusively(flush))),
 );

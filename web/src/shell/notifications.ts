@@ -3,10 +3,10 @@
 // TypeScript cannot use the worker and DOM type libraries in the same program.
 export const { registration } = globalThis as unknown as { registration: ServiceWorkerRegistration };
 
-export type Words = Record<string, string>;
+export type Translations = Record<string, string>;
 export type Options = NotificationOptions & { title?: string; renotify?: boolean };
 
-export const raise = ({ title = 'Hansard', ...options }: Options): Promise<void> =>
+export const showNotification = ({ title = 'Hansard', ...options }: Options): Promise<void> =>
   registration.showNotification(title, {
     tag: 'push',
     data: '/',
@@ -20,4 +20,5 @@ export const readCached = async <Value>(key: string): Promise<Value | undefined>
   (await caches.match(`/${key}`, { cacheName: 'push' }))?.json();
 
 /** Returns an empty object if the browser has no push subscription. */
-export const readSetup = async (): Promise<{ words?: Words; since?: number }> => (await readCached('setup')) ?? {};
+export const readSetup = async (): Promise<{ words?: Translations; since?: number }> =>
+  (await readCached('setup')) ?? {};

@@ -4,7 +4,7 @@ import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import type { Unsent } from '../shared/news.ts';
 import { toKept } from '../shared/provisional.ts';
-import { raise, readSetup, registration } from './notifications.ts';
+import { readSetup, registration, showNotification } from './notifications.ts';
 import { connect } from './router.ts';
 
 declare const clients: { matchAll(): Promise<{ visibilityState: string; url: string }[]> };
@@ -32,7 +32,7 @@ export async function flush(): Promise<void> {
   db.close();
   if (stuck) {
     const { words } = await readSetup();
-    if (words) await raise({ tag: TAG, body: words.unsent, data: `/rooms/${stuck}`, renotify: false });
+    if (words) await showNotification({ tag: TAG, body: words.unsent, data: `/rooms/${stuck}`, renotify: false });
     throw new Error('message not sent');
   }
   for (const shown of await registration.getNotifications({ tag: TAG })) shown.close();
@@ -48,15 +48,15 @@ async function send(waiting: Unsent[], store: () => IDBObjectStore): Promise<Ite
   for (const unsent of waiting) {
     const { id, person, room, method, body, order = 0 } = unsent;
     if (person !== people?.[0]?.id || stuck.has(room)) continue;
-    const answer =
+    const response =
       !body.acknowledgeBy &&
       !body.cancels &&
       (await call<{ commit?: CommitJson }>(method, { ...body, requestId: id, room }).catch(() => undefined));
-    if (!answer) {
+    if (!response) {
       stuck.add(room);
       continue;
     }
-    const kept = toKept(unsent, answer.commit);
+    const kept = toKept(unsent, response.commit);
     // A page may have removed the entry meanwhile, for example at sign-out.
     const stored = await result(store().openCursor(order));
     if (stored) await (kept ? result(stored.update(kept)) : result(stored.delete()));

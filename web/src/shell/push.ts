@@ -8,68 +8,88 @@ import type {
 import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
 import type { ListNotificationsResponseJson, NotificationJson } from '../gen/hansard/v1/push_pb.ts';
 import type { GetRoomResponseJson } from '../gen/hansard/v1/room_pb.ts';
-import { type Options, raise, readCached, readSetup, registration, type Words } from './notifications.ts';
+import {
+  type Options,
+  readCached,
+  readSetup,
+  registration,
+  showNotification,
+  type Translations,
+} from './notifications.ts';
 import { connect, type Router } from './router.ts';
 
 /** `key` and `mark` are a room id and a seq, or `reminder` and a time. */
-type Found = Options & { key: string; mark: number };
+type PendingNotification = Options & { key: string; mark: number };
 type IsNew = (key: string, mark: number, time: number) => Promise<boolean>;
-const MOST_ROOMS = 5;
-const LONGEST_BODY = 160;
+const MAX_ROOMS = 5;
+const MAX_BODY_LENGTH = 160;
 
 export async function onPush(kind = 'messages'): Promise<void> {
   const cache = await caches.open('push');
   const { words = {}, since = 0 } = await readSetup();
-  if (kind === 'test') return raise({ body: words.test, data: '/settings' });
-  let found: Found[];
+  if (kind === 'test') return showNotification({ body: words.test, data: '/settings' });
+  let found: PendingNotification[];
   try {
     const router = await connect();
-    await takeBackDeleted(router, words);
+    await redactDeleted(router, words);
     const isNew: IsNew = async (key, mark, time) => time > since && mark > ((await readCached<number>(key)) ?? 0);
     // A `messages` push may also cover a reminder. A `reminder` push can arrive in quiet hours, so it shows no
     // messages.
     const lists = [reminders(router, isNew, words), kind === 'reminder' ? [] : messages(router, isNew, words)];
-    found = (await Promise.all(lists)).flat().filter(one => one !== undefined);
+    found = (await Promise.all(lists)).flat().filter(notification => notification !== undefined);
   } catch {
-    return raise({ body: words[kind], data: kind === 'reminder' ? '/saved' : '/' });
+    return showNotification({ body: words[kind], data: kind === 'reminder' ? '/saved' : '/' });
   }
   for (const { key, mark, ...notification } of found) {
     await cache.put(`/${key}`, Response.json(mark));
-    await raise(notification);
+    await showNotification(notification);
   }
   // Safari cancels a subscription whose pushes show no notification.
   if (!found.length && (await registration.pushManager.getSubscription())?.endpoint.includes('.push.apple.com/')) {
-    await raise({ body: words[kind], silent: true, renotify: false });
+    await showNotification({ body: words[kind], silent: true, renotify: false });
     for (const shown of await registration.getNotifications({ tag: 'push' })) shown.close();
   }
 }
 
 /** Removes the text from notifications whose messages have since been deleted. */
-async function takeBackDeleted({ call }: Router, words: Words): Promise<void> {
+async function redactDeleted({ call }: Router, words: Translations): Promise<void> {
   const check = async ({ data, tag, title, body }: Notification): Promise<void> => {
     const [, room, rootSeq] = /^\/rooms\/(\w+)\/(\d+)$/.exec(data) ?? [];
     if (!room || body === words.deleted) return;
     const { events } = await call<ListThreadResponseJson>('MessageService/ListThread', { room, rootSeq, pageSize: 1 });
-    if (!events?.[0]?.text) await raise({ title, tag, data, body: words.deleted, silent: true, renotify: false });
+    if (!events?.[0]?.text)
+      await showNotification({ title, tag, data, body: words.deleted, silent: true, renotify: false });
   };
   await Promise.allSettled((await registration.getNotifications()).map(check));
 }
 
-async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(Found | undefined)[]> {
+async function messages(
+  { call }: Router,
+  isNew: IsNew,
+  words: Translations,
+): Promise<(PendingNotification | undefined)[]> {
   const { notifications = [] } = await call<ListNotificationsResponseJson>('AccountService/ListNotifications', {
-    pageSize: MOST_ROOMS,
+    pageSize: MAX_ROOMS,
   });
-  const describe = async ({ room: id = '', event = {}, time = '' }: NotificationJson): Promise<Found | undefined> => {
+  const describe = async ({
+    room: id = '',
+    event = {},
+    time = '',
+  }: NotificationJson): Promise<PendingNotification | undefined> => {
     const mark = Number(event.seq);
     if (!(await isNew(id, mark, Date.parse(time)))) return undefined;
-    const [{ room }, { people: [who = {}] = [] }, { unread }] = await Promise.all([
+    const [{ room }, { people: [sender = {}] = [] }, { unread }] = await Promise.all([
       call<GetRoomResponseJson>('RoomService/GetRoom', { room: id }),
       call<GetPeopleResponseJson>('PersonService/GetPeople', { ids: [event.sender] }),
       call<ListUnreadResponseJson>('MessageService/ListUnread', { rooms: [id] }),
     ]);
     // Only the newest message is shown, so add the unread count for a DM, where earlier messages may matter more.
     const count = room?.peer || room?.groupTalk ? Number(unread?.[0]?.messages) : 0;
-    const names = [who.name || who.userName || who.subject, room?.name, count > 1 && `${count} ${words.unread}`];
+    const names = [
+      sender.name || sender.userName || sender.subject,
+      room?.name,
+      count > 1 && `${count} ${words.unread}`,
+    ];
     const text = event.call
       ? (words.call ?? '')
       : plain(event.text) || (event.files ?? []).map(({ name }) => name).join(', ');
@@ -81,7 +101,7 @@ async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(
         .filter(Boolean)
         .join(' · ')
         .replace(/[\u202a-\u202e\u2066-\u2069]/g, ''),
-      body: text.slice(0, LONGEST_BODY),
+      body: text.slice(0, MAX_BODY_LENGTH),
       tag: id,
       data: `/rooms/${id}/${event.seq}`,
       requireInteraction: event.call,
@@ -91,21 +111,21 @@ async function messages({ call }: Router, isNew: IsNew, words: Words): Promise<(
 }
 
 /** Returns the most recently due reminder, unless it was already shown. */
-async function reminders({ call, now }: Router, isNew: IsNew, words: Words): Promise<Found[]> {
+async function reminders({ call, now }: Router, isNew: IsNew, words: Translations): Promise<PendingNotification[]> {
   const { messages = [] } = await call<ListSavedResponseJson>('MessageService/ListSaved', { pageSize: 1000 });
   const due = messages
     .map(saved => ({ ...saved, mark: Date.parse(saved.remindAt ?? '') }))
     .filter(({ mark }) => mark <= now);
   const [{ room, seq, event, mark = 0 } = {}] = due.sort((a, b) => b.mark - a.mark);
   if (!(await isNew('reminder', mark, mark))) return [];
-  const body = plain(event?.text).slice(0, LONGEST_BODY);
+  const body = plain(event?.text).slice(0, MAX_BODY_LENGTH);
   return [{ key: 'reminder', mark, title: words.reminder, body, tag: `${room}/${seq} ${mark}`, data: '/saved' }];
 }
 
 /** Strips the most common Markdown. Bundling the page's parser would make the first visit larger. */
 const plain = (text = ''): string =>
   text
-    .slice(0, 10 * LONGEST_BODY)
+    .slice(0, 10 * MAX_BODY_LENGTH)
     .replace(/\[([^\]]+)\]\(\S+\)/g, '$1')
     .replace(/^```.*|^> |\*\*|~~|`/gm, '')
     .trim();

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judgeAll, kindsOf, readBook, type Zone } from '../../src/model/book.ts';
+import { audiencesOf, evaluateAll, parsePolicy, type Zone } from '../../src/model/book.ts';
 
 /** As `GetPolicy` gives it. */
 const TEXT = `[approval]
@@ -50,15 +50,15 @@ answer = "hold"
 `;
 
 test('the table of the rule book says what the servers say', () => {
-  const book = readBook(TEXT);
+  const book = parsePolicy(TEXT);
   assert.deepEqual(book.segments[1], {
     name: 'research',
     groups: ['Equity "research"'],
     people: ['ann@example.com'],
   });
-  assert.deepEqual(book.holding, ['Deals']);
+  assert.deepEqual(book.holdRules, ['Deals']);
   const zonesOf = ({ name }: { name: string }): Zone[] => (name === 'customers' ? ['outside'] : ['inside', 'dmz']);
-  const kinds = kindsOf({ ...book, segments: book.segments }, zonesOf);
+  const kinds = audiencesOf({ ...book, segments: book.segments }, zonesOf);
   assert.deepEqual(
     kinds.map(({ name }) => name),
     ['inside', 'outside', 'compliance', 'research', 'trading'],
@@ -66,7 +66,7 @@ test('the table of the rule book says what the servers say', () => {
   const said = (one: string, other: string): string => {
     const [a, b] = [one, other].map(name => kinds.find(kind => kind.name === name));
     assert.ok(a && b);
-    return judgeAll(book, a, b)
+    return evaluateAll(book, a, b)
       .map(({ meeting, rule }) => [meeting, rule?.name].filter(Boolean).join(': '))
       .join(', ');
   };
@@ -79,9 +79,9 @@ test('the table of the rule book says what the servers say', () => {
 });
 
 test('where the zone of a segment’s people makes a difference, all that can be is said', () => {
-  const book = readBook('[[open]]\nname = "Sales"\nbetween = ["dmz"]\nand = ["outside"]');
+  const book = parsePolicy('[[open]]\nname = "Sales"\nbetween = ["dmz"]\nand = ["outside"]');
   const sales = { name: 'sales', zones: ['inside', 'dmz'] as const };
-  const found = judgeAll(book, sales, { name: 'outside', zones: ['outside'] });
+  const found = evaluateAll(book, sales, { name: 'outside', zones: ['outside'] });
   assert.deepEqual(
     found.map(({ meeting }) => meeting),
     ['ask', 'free'],

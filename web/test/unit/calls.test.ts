@@ -14,7 +14,7 @@ test('nobody says what somebody before them has asked for, be it waiting, under 
   );
   calls.begin();
   const asked = ['A/Refused', 'A/UnderWay'].map(method => calls.call(method, {}));
-  calls.answer({ id: '1', status: { code: 14, message: 'nobody leads now' } });
+  calls.onReply({ id: '1', status: { code: 14, message: 'nobody leads now' } });
   calls.pause();
   asked.push(calls.call('A/Waiting', {}));
   calls.refuseAll({ code: 16, reason: 'TOKEN_MISSING', message: '' });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { changesOf } from '../../src/model/changes.ts';
+import { diffLines } from '../../src/model/changes.ts';
 
 const marks = { old: '-', new: '+', both: ' ' };
 const shown = (before: string, after: string) =>
-  changesOf(before.replaceAll(' ', '\n'), after.replaceAll(' ', '\n'))
+  diffLines(before.replaceAll(' ', '\n'), after.replaceAll(' ', '\n'))
     .map(line => `${marks[line.in]}${line.text}${line.number}`)
     .join('|');
 

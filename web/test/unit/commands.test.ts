@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { commandIn, reminderIn } from '../../src/model/commands.ts';
+import { parseCommand, parseReminder } from '../../src/model/commands.ts';
 
 test('a command is one word after a slash at the very beginning', () => {
-  assert.deepEqual(commandIn('/Topic  a b '), { name: 'topic', rest: 'a b' });
-  assert.deepEqual(commandIn('/mute'), { name: 'mute', rest: '' });
+  assert.deepEqual(parseCommand('/Topic  a b '), { name: 'topic', rest: 'a b' });
+  assert.deepEqual(parseCommand('/mute'), { name: 'mute', rest: '' });
   for (const text of ['/etc/hosts', '/index.html', '// note', ' /mute', '/', 'and /or'])
-    assert.equal(commandIn(text), undefined, text);
+    assert.equal(parseCommand(text), undefined, text);
 });
 
 const inJune = (day: number, hour: number, minute = 0): number => new Date(2026, 5, day, hour, minute).getTime();
@@ -27,7 +27,7 @@ test('a reminder has its time before or after its text, in English or German', (
     ['mich um 15 am Montag an die Post', 'die Post', inJune(15, 15)],
     ['mich heute um 17 Uhr an die Post', 'die Post', inJune(10, 17)],
   ] as const)
-    assert.deepEqual(reminderIn(text, WEDNESDAY), { what, time }, text);
+    assert.deepEqual(parseReminder(text, WEDNESDAY), { what, time }, text);
 });
 
 test('no reminder is made up from what lacks a time or a text, or is for somebody else', () => {
@@ -45,5 +45,5 @@ test('no reminder is made up from what lacks a time or a text, or is for somebod
     'me to stand up every day at 9am',
     'mich an die Post am 5.1. um 9',
   ])
-    assert.equal(reminderIn(text, WEDNESDAY), undefined, text);
+    assert.equal(parseReminder(text, WEDNESDAY), undefined, text);
 });

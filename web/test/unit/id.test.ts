@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { drawId } from '../../src/shared/id.ts';
+import { generateId } from '../../src/shared/id.ts';
 
 test('ids ascend with the time, and differ within a millisecond', () => {
-  const ids = [-1, 9, 16, Date.now()].map(now => drawId(now));
+  const ids = [-1, 9, 16, Date.now()].map(now => generateId(now));
   assert.deepEqual([...ids].sort(), ids);
   for (const id of ids) assert.match(id, /^[0-9a-f]{32}$/);
-  assert.notEqual(drawId(9), drawId(9));
+  assert.notEqual(generateId(9), generateId(9));
 });

@@ -1,9 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { matches } from '../../src/model/find.ts';
-import { completes, findMentions, meantBy, moveChosen, type Named, wordBefore } from '../../src/model/mentions.ts';
+import {
+  completes,
+  findMentions,
+  type MentionTarget,
+  mentionedIds,
+  movePicked,
+  wordBefore,
+} from '../../src/model/mentions.ts';
 
-const people: Named[] = [
+const people: MentionTarget[] = [
   { id: 'a', name: 'Ann' },
   { id: 'b', name: 'Ann Miller' },
   { id: 'c', name: 'Çağla' },
@@ -34,13 +41,13 @@ test('of people with one name the chosen one is meant, wherever the text has mov
   ];
   const text = 'ask @Ann Smith and @Bob';
   const chosen = [{ id: '2', from: 4, to: 14 }];
-  assert.deepEqual([...meantBy(text, twins, chosen)], ['2', '3']);
-  assert.deepEqual([...meantBy(text, twins, [])], ['1', '2', '3'], 'typed by hand it may be either');
+  assert.deepEqual([...mentionedIds(text, twins, chosen)], ['2', '3']);
+  assert.deepEqual([...mentionedIds(text, twins, [])], ['1', '2', '3'], 'typed by hand it may be either');
   const longer = `please ${text}`;
-  const moved = moveChosen(chosen, text, longer);
+  const moved = movePicked(chosen, text, longer);
   assert.deepEqual(moved, [{ id: '2', from: 11, to: 21 }]);
-  assert.deepEqual(moveChosen(moved, longer, longer.replace('Smith', 'Smythe')), []);
-  assert.deepEqual(moveChosen(moved, longer, `${longer}!`), moved);
+  assert.deepEqual(movePicked(moved, longer, longer.replace('Smith', 'Smythe')), []);
+  assert.deepEqual(movePicked(moved, longer, `${longer}!`), moved);
 });
 
 test('what stands before the cursor is completed', () => {
@@ -68,5 +75,5 @@ test('a name is completed past its blanks, but the sentence behind it is not', (
 });
 
 test('names in code mention nobody', () => {
-  assert.deepEqual([...meantBy('`@Ann`\n```\n@Ann Miller\n```\n@Çağla', people, [])], ['c']);
+  assert.deepEqual([...mentionedIds('`@Ann`\n```\n@Ann Miller\n```\n@Çağla', people, [])], ['c']);
 });

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { matches } from '../../src/model/find.ts';
 import { isQuiet } from '../../src/model/quiet.ts';
-import { merge, type News, type Room } from '../../src/shared/news.ts';
+import { merge, type Room, type Update } from '../../src/shared/news.ts';
 
 const room = (id: string, unread = 0) => ({ id, unread }) as Room;
 
 test('news that come together are told once, the latest last', () => {
-  const news: News = {};
+  const news: Update = {};
   merge(news, { rooms: [room('a'), room('b')] });
   merge(news, { rooms: [room('a', 1)], typing: [{ room: 'a', person: 'p' }] });
   merge(news, { gone: ['b'], link: 'offline' });
@@ -21,7 +21,7 @@ test('news that come together are told once, the latest last', () => {
 });
 
 test('a room that comes back is not gone', () => {
-  const news: News = {};
+  const news: Update = {};
   merge(news, { gone: ['a'] });
   merge(news, { rooms: [room('a')] });
   assert.deepEqual(news, { gone: [], rooms: [room('a')] });

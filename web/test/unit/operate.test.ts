@@ -26,9 +26,9 @@ test('storage is reckoned as the command does, by the figures of its own test', 
 
 test('a scanner is missed after minutes, and backups after an hour', () => {
   const stands = (name: string, seconds: number) => statesOf([{ name, stillSeconds: String(seconds) }], 0)[0];
-  assert.equal(stands('scan', 5)?.standsSince, undefined);
-  assert.equal(stands('scan', 300)?.standsSince, -300_000);
-  assert.equal(stands('backup-offsite', 300)?.standsSince, undefined);
+  assert.equal(stands('scan', 5)?.stalledSince, undefined);
+  assert.equal(stands('scan', 300)?.stalledSince, -300_000);
+  assert.equal(stands('backup-offsite', 300)?.stalledSince, undefined);
   const stopped = stands('backup-offsite', 4000);
-  assert.deepEqual([stopped?.kind, stopped?.standsSince], ['backup', -4_000_000]);
+  assert.deepEqual([stopped?.kind, stopped?.stalledSince], ['backup', -4_000_000]);
 });

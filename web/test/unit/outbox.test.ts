@@ -13,7 +13,7 @@ async function send(body: Unsent['body'], refuses = ''): Promise<{ asked: object
       const { '@type': _type, requestId: _id, room: _room, ...fields } = body as Record<string, unknown>;
       const name = method.replace(/.*\//, '');
       const outcome = name === refuses ? { status: { code: 9 } } : { body: { '@type': '', commit: { seq: '7' } } };
-      queueMicrotask(() => calls.answer({ id, ...outcome }));
+      queueMicrotask(() => calls.onReply({ id, ...outcome }));
       return asked.push({ [name]: fields }) > 0;
     },
     () => undefined,

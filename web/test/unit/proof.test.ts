@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { test } from 'node:test';
-import { check, type History, known, silent } from '../../src/model/proof.ts';
+import { check, type History, knownSizes, missingLogs } from '../../src/model/proof.ts';
 
 const LOG = `hansard/${'8'.repeat(32)}/${'1'.repeat(32)}`;
 const hash = (...parts: Buffer[]): Buffer => createHash('sha256').update(Buffer.concat(parts)).digest();
@@ -62,7 +62,7 @@ test('a record goes on from what was seen, whatever its sizes', async () => {
       await check(history, told(all.slice(0, old), 0, [one, two]), 5);
       const checked = await check(history, told(all.slice(0, now), old, [one, two]), 9);
       assert.deepEqual(checked, { log: LOG, entries: now, signed: 2, voters: 2, since: 5 }, `${old} to ${now}`);
-      assert.deepEqual(known(history), [{ shard: '1'.repeat(32), size: String(now) }]);
+      assert.deepEqual(knownSizes(history), [{ shard: '1'.repeat(32), size: String(now) }]);
     }
   }
 });
@@ -92,9 +92,9 @@ test('a record that was seen and is left out now is told, unless another cluster
   const look = async (log: string, entries = 'abc', old = 0) =>
     check(history, told(entries, old, [one, two], [one, two], log), 5);
   const all = [await look(LOG), await look(left, 'abcde')];
-  assert.deepEqual(silent(history, all), []);
+  assert.deepEqual(missingLogs(history, all), []);
   const gone = { log: left, entries: 5, signed: 0, voters: 2, since: 5, fault: 'silent' };
-  assert.deepEqual(silent(history, [await look(LOG, 'abcd', 3)]), [gone]);
-  assert.equal(silent(history, []).length, 2);
-  assert.deepEqual(silent(history, [await look(other)]), []);
+  assert.deepEqual(missingLogs(history, [await look(LOG, 'abcd', 3)]), [gone]);
+  assert.equal(missingLogs(history, []).length, 2);
+  assert.deepEqual(missingLogs(history, [await look(other)]), []);
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { meantBy } from '../../src/model/mentions.ts';
+import { mentionedIds } from '../../src/model/mentions.ts';
 import { linksIn, quoteOf } from '../../src/model/quote.ts';
-import { blocksOf, bytesOf, MOST_BYTES } from '../../src/model/text.ts';
+import { blocksOf, byteLength, MAX_TEXT_BYTES } from '../../src/model/text.ts';
 
 const path = `/rooms/${'a'.repeat(32)}/7`;
 const from = { author: 'Ann [HR]', address: `https://example.com${path}` };
@@ -12,7 +12,7 @@ test('a quote has its author, its link and the names of its files, and mentions 
   assert.equal(text, `> [Ann HR](${from.address}):\n> 5 seats\n>\n> @here\n> 📎 a.pdf\n\nfor @Bo`);
   assert.deepEqual(
     [
-      ...meantBy(
+      ...mentionedIds(
         text,
         ['here', 'Bo'].map(name => ({ id: name, name })),
         [],
@@ -26,7 +26,9 @@ test('a quote has its author, its link and the names of its files, and mentions 
 test('a long quote is cut between characters, and the comment stays whole and apart', () => {
   for (let length = 1; length < 9; length++) {
     const text = quoteOf({ ...from, text: `\`\`\`\n${'😀\n'.repeat(3000)}` }, 'x'.repeat(length));
-    assert.ok(bytesOf(text) <= MOST_BYTES && !/\p{Cs}/u.test(text) && text.endsWith(`…\n\n${'x'.repeat(length)}`));
+    assert.ok(
+      byteLength(text) <= MAX_TEXT_BYTES && !/\p{Cs}/u.test(text) && text.endsWith(`…\n\n${'x'.repeat(length)}`),
+    );
     assert.deepEqual(blocksOf(text).at(-1), {
       kind: 'paragraph',
       inside: [{ kind: 'text', text: 'x'.repeat(length) }],

@@ -16,7 +16,7 @@ async function synced() {
   const follows: unknown[] = [];
   const ignore = (): void => undefined;
   const calls = new Calls(({ call }) => pending.push(call) > 0, ignore);
-  const on = { changed: ignore, gone: ignore, told: ignore, reset: ignore, settled: ignore, erased: ignore };
+  const on = { changed: ignore, gone: ignore, received: ignore, reset: ignore, settled: ignore, erased: ignore };
   const rooms = new Rooms(
     calls,
     ({ follow }) => follows.push(follow?.afterSeq) > 0,
@@ -27,7 +27,7 @@ async function synced() {
   const respond = async (body: object): Promise<unknown> => {
     const call = pending.pop();
     assert.ok(call);
-    calls.answer({ id: call.id ?? '', body: body as never });
+    calls.onReply({ id: call.id ?? '', body: body as never });
     await new Promise(setImmediate);
     return (call.body as { known?: string[] }).known;
   };
@@ -40,7 +40,7 @@ async function synced() {
 
 test('a reconnect sends the known state, follows unchanged rooms and drops lost ones', async () => {
   const { rooms, follows, respond } = await synced();
-  rooms.hear({ event: { room: 'r', seq: '4', kind: 'message', sender: 'bob' } });
+  rooms.onFrame({ event: { room: 'r', seq: '4', kind: 'message', sender: 'bob' } });
   rooms.pause();
   void rooms.refresh();
   assert.deepEqual(await respond({}), ['r.4.0.7']);
@@ -80,7 +80,7 @@ test('a resync during a sync causes one more sync', async () => {
 test('a slow sync does not undo a pushed change', async () => {
   const { rooms, respond } = await synced();
   void rooms.refresh();
-  rooms.hear({ ownChange: { state: 'OWN_STATE_ROOM', room: 'r' } });
+  rooms.onFrame({ ownChange: { state: 'OWN_STATE_ROOM', room: 'r' } });
   await respond({ room: { ...ROOM, hidden: true } });
   await respond({ rooms: [SYNCED] });
   assert.deepEqual(rooms.list(), []);
@@ -88,10 +88,10 @@ test('a slow sync does not undo a pushed change', async () => {
 
 test('a failed follow, a failed sync and an unreachable room are retried', async () => {
   const { rooms, calls, pending, follows, respond } = await synced();
-  rooms.hear({ refusal: { room: 'r', status: { code: 8 } } });
+  rooms.onFrame({ refusal: { room: 'r', status: { code: 8 } } });
   assert.ok(rooms.isStale);
   const failing = rooms.refresh();
-  calls.answer({ id: pending.pop()?.id ?? '', status: { code: 12 } });
+  calls.onReply({ id: pending.pop()?.id ?? '', status: { code: 12 } });
   await assert.rejects(failing);
   assert.ok(rooms.isStale);
   void rooms.refresh();
@@ -106,8 +106,8 @@ test('a failed follow, a failed sync and an unreachable room are retried', async
 test('a direct message that the policy has ended stays listed without retries', async () => {
   const { rooms, pending, respond } = await synced();
   const ended = { unfollowed: { room: 'r', status: { code: 7 } } };
-  rooms.hear(ended);
+  rooms.onFrame(ended);
   await respond({ room: { id: 'r', peer: 'bob', closed: true } });
-  rooms.hear(ended);
+  rooms.onFrame(ended);
   assert.deepEqual([rooms.get('r')?.closed, rooms.isStale, pending], [true, false, []]);
 });

@@ -23,7 +23,7 @@ function world() {
         rooms: [{ id: room, name, headSeq: `${head}`, role: 'ROLE_MEMBER', postingRestricted }],
         unread: [{ room, headSeq: `${head}`, messages: `${messages}` }],
       };
-      queueMicrotask(() => calls.answer({ id: call?.id ?? '', body: body as never }));
+      queueMicrotask(() => calls.onReply({ id: call?.id ?? '', body: body as never }));
       return true;
     },
     () => undefined,
@@ -36,7 +36,7 @@ function world() {
     {
       changed: ({ name }: Room) => told.push(['changed', name]),
       gone: note('gone'),
-      told: () => undefined,
+      received: () => undefined,
       reset: note('reset'),
       settled: () => undefined,
       erased: note('erased'),
@@ -49,7 +49,7 @@ test('what is erased is told for the browser’s store, also where it happened u
   const { server, rooms, told } = world();
   await rooms.refresh();
   server.head = 4;
-  rooms.hear({ event: { room: 'r', seq: '4', kind: 'erased', goneSeqs: ['2'] } });
+  rooms.onFrame({ event: { room: 'r', seq: '4', kind: 'erased', goneSeqs: ['2'] } });
   assert.deepEqual(told.splice(0), [
     ['changed', 'plans'],
     ['erased', 'r', ['2']],
@@ -86,7 +86,7 @@ test('what was said right after an invitation counts as unread', async ({ mock }
   mock.timers.enable({ apis: ['setTimeout'] });
   const { server, rooms } = world();
   server.messages = 1;
-  rooms.hear({ readMark: { room: 'r', seq: '1' } });
+  rooms.onFrame({ readMark: { room: 'r', seq: '1' } });
   await new Promise(setImmediate);
   mock.timers.tick(1000);
   await new Promise(setImmediate);
@@ -109,7 +109,7 @@ test('who may post is kept current, and neither that nor joining a call is unrea
   await rooms.refresh();
   for (const kind of ['posting_restricted', 'posting_opened', 'call_joined']) {
     server.postingRestricted = kind === 'posting_restricted';
-    rooms.hear({ event: { room: 'r', seq: `${++server.head}`, kind, sender: 'bob' } });
+    rooms.onFrame({ event: { room: 'r', seq: `${++server.head}`, kind, sender: 'bob' } });
     await new Promise(setImmediate);
     assert.deepEqual([rooms.get('r')?.postingRestricted, rooms.get('r')?.unread], [server.postingRestricted, 0]);
   }
@@ -131,7 +131,7 @@ test('what is read while it is counted, as after a deletion, stays read', async 
   await rooms.refresh();
   t.mock.timers.enable({ apis: ['setTimeout'] });
   server.head = 4;
-  rooms.hear({ event: { room: 'r', seq: '4', kind: 'redaction' } });
+  rooms.onFrame({ event: { room: 'r', seq: '4', kind: 'redaction' } });
   rooms.readUpTo('r', 4);
   t.mock.timers.tick(200);
   await new Promise(setImmediate);
@@ -144,15 +144,15 @@ test('a room that is out of reach stays in the list, and is followed anew when i
   const calls: Calls = new Calls(
     ({ call }) => {
       assert.equal(call?.method, 'hansard.v1.MessageService/ReadAsOf');
-      queueMicrotask(() => calls.answer({ id: call?.id ?? '', body: { listRooms: listed, listUnread: {} } as never }));
+      queueMicrotask(() => calls.onReply({ id: call?.id ?? '', body: { listRooms: listed, listUnread: {} } as never }));
       return true;
     },
     () => undefined,
   );
   const nothing = (): void => undefined;
-  calls.onOld = nothing;
+  calls.onStale = nothing;
   calls.begin();
-  const on = { changed: nothing, gone: nothing, told: nothing, reset: nothing, settled: nothing, erased: nothing };
+  const on = { changed: nothing, gone: nothing, received: nothing, reset: nothing, settled: nothing, erased: nothing };
   const rooms = new Rooms(
     calls,
     ({ follow }) => follows.push(follow) > 0,

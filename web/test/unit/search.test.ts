@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { addressOf, isBlank, readQuery, requestOf, widened, wordOf } from '../../src/model/search.ts';
+import { isBlank, partialFilter, readQuery, requestOf, searchUrl, withPrefixTerms } from '../../src/model/search.ts';
 
 const read = (address: string) => readQuery(new URLSearchParams(address.split('?')[1]));
 
 test('an address says all of a search, and what makes no sense in it is left out', () => {
   const address =
     '/search?text=%22two+words%22+%26+more&from=a&from=b&in=c&since=2026-03-01&until=2026-03-31&to-me=&with-file=&best=';
-  assert.equal(addressOf(read(address)), address);
-  assert.equal(addressOf(read('/search?since=yesterday&other=1')), '/search');
+  assert.equal(searchUrl(read(address)), address);
+  assert.equal(searchUrl(read('/search?since=yesterday&other=1')), '/search');
   assert.ok(isBlank(read('/search?text=+&best=')));
   assert.ok(!isBlank(read('/search?in=c')));
 });
@@ -31,14 +31,14 @@ test('a date that is typed has the offset of its own season', t => {
 });
 
 test('a filter that is being written is completed, and leaves the words before it', () => {
-  assert.deepEqual(wordOf('two words from:an'), { filter: 'from', begin: 'an', rest: 'two words' });
-  assert.deepEqual(wordOf('in:'), { filter: 'in', begin: '', rest: '' });
-  assert.equal(wordOf('from:ann and more'), undefined);
-  assert.equal(wordOf('login:ann'), undefined);
+  assert.deepEqual(partialFilter('two words from:an'), { filter: 'from', prefix: 'an', rest: 'two words' });
+  assert.deepEqual(partialFilter('in:'), { filter: 'in', prefix: '', rest: '' });
+  assert.equal(partialFilter('from:ann and more'), undefined);
+  assert.equal(partialFilter('login:ann'), undefined);
 });
 
 test('plain words find longer ones too, but not in quotes, filters and numbers, nor more than the server takes', () => {
-  assert.equal(widened('mockup "of the old" Straße'), 'mockup* "of the old" Straße*');
+  assert.equal(withPrefixTerms('mockup "of the old" Straße'), 'mockup* "of the old" Straße*');
   for (const text of [
     'to plan* 4711 v1.2',
     'from:ann in:"the new site"',
@@ -46,5 +46,5 @@ test('plain words find longer ones too, but not in quotes, filters and numbers, 
     '"left wide open',
     'word '.repeat(9),
   ])
-    assert.equal(widened(text), text);
+    assert.equal(withPrefixTerms(text), text);
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { arrange, type Layout, moved, RECENT_TALKS, unreadCount, type View } from '../../src/model/sidebar.ts';
+import { arrange, type Layout, moveRooms, RECENT_DMS, unreadCount, type View } from '../../src/model/sidebar.ts';
 import type { Room } from '../../src/shared/news.ts';
 
 const room = (id: string, more: Partial<Room> = {}): Room =>
@@ -22,7 +22,7 @@ test('each room stands in one section, talks above rooms, and an archived one on
   const layout = { favourites: ['a'], sections: [{ id: 'own', name: 'Own', rooms: ['a', 'b'] }] };
   assert.equal(listed(rooms, layout), 'favourites(a) direct(c,d) own(b) rooms()');
   assert.equal(
-    listed(rooms, moved({ ...PLAIN, ...layout }, ['a'], 'rooms'), { here: 'e' }),
+    listed(rooms, moveRooms({ ...PLAIN, ...layout }, ['a'], 'rooms'), { openRoom: 'e' }),
     'direct(c,d) own(b) rooms(a,e)',
   );
 });
@@ -36,20 +36,20 @@ test('what is said to the reader leads the unread, a muted room stays behind, an
     room('e'),
   ];
   assert.equal(
-    listed(rooms, { unreadFirst: true }, { here: 'e', wasUnread: true }),
+    listed(rooms, { unreadFirst: true }, { openRoom: 'e', wasUnread: true }),
     'unread-rooms(c,b,a,e) direct() rooms(d)',
   );
-  assert.equal(listed(rooms, { unreadFirst: true }, { here: 'b' }), 'unread-rooms(c,a) direct() rooms(b,d,e)');
+  assert.equal(listed(rooms, { unreadFirst: true }, { openRoom: 'b' }), 'unread-rooms(c,a) direct() rooms(b,d,e)');
   assert.equal(listed(rooms, { folded: ['rooms'] }), 'direct(c) rooms(a,b,d)');
 });
 
 test('of many talks the recent and the unread ones are listed', () => {
-  const talks = Array.from({ length: RECENT_TALKS + 3 }, (_, at) =>
+  const talks = Array.from({ length: RECENT_DMS + 3 }, (_, at) =>
     room(`${at}`, { peer: 'p', active: at, unread: at ? 0 : 1 }),
   );
   assert.equal(listed(talks, {}), 'direct(0,3,4,5,6,7,8,9,10) rooms()');
   assert.deepEqual(
-    [false, true].map(allTalks => arrange(talks, PLAIN, { allTalks })[0]?.hidden),
+    [false, true].map(allTalks => arrange(talks, PLAIN, { allDms: allTalks })[0]?.hidden),
     [2, 0],
   );
 });
@@ -61,7 +61,7 @@ test('replies count where they are for the reader', () => {
 
 test('500 rooms in sections fit into the settings of an account', () => {
   const ids = Array.from({ length: 500 }, (_, at) => `${at}`.padStart(32, '0'));
-  const { sections } = moved({ ...PLAIN, sections: [{ id: 'own', name: 'Own', rooms: [] }] }, ids, 'own');
+  const { sections } = moveRooms({ ...PLAIN, sections: [{ id: 'own', name: 'Own', rooms: [] }] }, ids, 'own');
   assert.equal(new Set(sections[0]?.rooms).size, 500);
   assert.ok(JSON.stringify(sections).length < 7000);
 });

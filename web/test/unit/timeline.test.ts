@@ -36,7 +36,7 @@ test('a timeline grows at both ends, and takes nothing that leaves a hole', () =
   timeline.addEvent(say(4, 'a double'));
   timeline.addEvent(say(5, 'e'));
   assert.deepEqual(texts(timeline), ['a', 'b', 'c', 'd', 'e']);
-  assert.ok(timeline.isWhole);
+  assert.ok(timeline.hasReachedStart);
 });
 
 test('edits, deletions and reactions change their message, and are no rows', () => {
@@ -73,7 +73,7 @@ test('an edit that stands far below its message is asked for', () => {
   const timeline = new Timeline(ANN, 0);
   timeline.addPage(page([{ ...say(1, 'old'), changedBySeq: '900' }]));
   assert.deepEqual(timeline.missingEdits(), [900]);
-  timeline.learnEdit(event(900, 'edit', { targetSeq: '1', text: 'new' }));
+  timeline.applyEdit(event(900, 'edit', { targetSeq: '1', text: 'new' }));
   assert.deepEqual([timeline.missingEdits(), texts(timeline)], [[], ['new']]);
 });
 
@@ -97,7 +97,7 @@ test('what is erased or over leaves every page, also one that was read before an
   timeline.addPage(page([...newer, event(6, 'edit', { targetSeq: '3', text: 'no secret' })], { threads }));
   timeline.addEvent(event(7, 'erased', { reason: 'GDPR 17', goneSeqs: ['2', '3', '5'] }));
   timeline.addPage(page([say(1, 'old'), say(2, 'an old secret')]));
-  timeline.learnEdit(event(6, 'edit', { targetSeq: '3', text: 'no secret' }));
+  timeline.applyEdit(event(6, 'edit', { targetSeq: '3', text: 'no secret' }));
   timeline.addEvent(event(8, 'expired', { goneSeqs: ['1'] }));
   const shown = timeline.rows.map(({ seq, text, gap, event: { kind } }) => [seq, gap?.reason ?? (text || kind)]);
   assert.deepEqual(shown, [
@@ -134,7 +134,7 @@ test('beside its room a thread has its own messages alone, and stays whole', () 
   thread.addPage({ events: [say(2, 'root'), { ...say(4, 'reply'), threadSeq: '2' }], fromSeq: '2', toSeq: '5' });
   thread.addEvent(say(6, 'elsewhere'));
   thread.addEvent({ ...say(7, 'more'), threadSeq: '2' });
-  assert.deepEqual([texts(thread), thread.isWhole], [['root', 'reply', 'more'], true]);
+  assert.deepEqual([texts(thread), thread.hasReachedStart], [['root', 'reply', 'more'], true]);
 });
 
 test('who opens a file that no scanner could look into is named where it was sent', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isCalled, replaced, roomLinksIn, shortNamesIn } from '../../src/model/typed-names.ts';
+import { applyReplacements, hasName, roomLinksIn, shortNamesIn } from '../../src/model/typed-names.ts';
 
 test('short names are found in prose, and not in code, addresses, quotes or full names', () => {
   const words = (text: string) => shortNamesIn({ text }, [{ id: 'a', name: 'Ann Lee' }]).map(({ word }) => word);
@@ -11,7 +11,7 @@ test('short names are found in prose, and not in code, addresses, quotes or full
 test('people are called by whole words of their names, and by their handles', () => {
   const person = { name: 'José van Dam', email: 'jvd@example.com' };
   assert.deepEqual(
-    ['jose', 'DAM', 'jvd', 'jo', 'example'].filter(word => isCalled(person, word)),
+    ['jose', 'DAM', 'jvd', 'jo', 'example'].filter(word => hasName(person, word)),
     ['jose', 'DAM', 'jvd'],
   );
 });
@@ -22,7 +22,7 @@ test('a room is linked by its longest name and only once, and whoever was chosen
     { id: 'b', name: 'ops berlin' },
   ];
   const text = '#Ops Berlin @Ann #ops. `#ops` #ops-old a#ops #4';
-  const linked = replaced({ text, chosen: [{ id: 'ann', from: 12, to: 16 }] }, roomLinksIn(text, rooms));
+  const linked = applyReplacements({ text, chosen: [{ id: 'ann', from: 12, to: 16 }] }, roomLinksIn(text, rooms));
   assert.equal(linked.text, '[#ops berlin](/rooms/b) @Ann [#ops](/rooms/a). `#ops` #ops-old a#ops #4');
   assert.deepEqual(
     linked.chosen?.map(({ from, to }) => linked.text.slice(from, to)),

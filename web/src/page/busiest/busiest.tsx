@@ -4,8 +4,8 @@ import { Gauge } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ListBusiestResponseJson } from '../../gen/hansard/v1/operator_pb.ts';
-import { sizeOf } from '../../model/size.ts';
-import { tell } from '../room/actions.ts';
+import { formatSize } from '../../model/size.ts';
+import { showError } from '../room/actions.ts';
 import { call, personOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
@@ -13,7 +13,8 @@ import { t } from '../words.ts';
 
 export function Busiest(): VNode {
   const [busiest, setBusiest] = useState<ListBusiestResponseJson>();
-  const look = (): void => void call<ListBusiestResponseJson>('OperatorService/ListBusiest', {}).then(setBusiest, tell);
+  const load = (): void =>
+    void call<ListBusiestResponseJson>('OperatorService/ListBusiest', {}).then(setBusiest, showError);
   const people = busiest?.people ?? [];
   return (
     <section>
@@ -29,7 +30,7 @@ export function Busiest(): VNode {
                   {t('busiest-wrote', {
                     messages: Number(messages),
                     others: Number(others),
-                    size: sizeOf(Number(bytes)),
+                    size: formatSize(Number(bytes)),
                   })}
                 </small>
               </div>
@@ -42,7 +43,7 @@ export function Busiest(): VNode {
         {busiest?.estimated && t('busiest-estimated')}
       </p>
       <p>
-        <button type="button" class="button" onClick={look}>
+        <button type="button" class="button" onClick={load}>
           {t('busiest-look')}
         </button>
       </p>

@@ -7,16 +7,16 @@ import { isWritable } from '../room/actions.ts';
 import { personOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
-import { learnWords, t } from '../words.ts';
+import { loadTranslations, t } from '../words.ts';
 import { BlockedTab, join } from './join.tsx';
 import { callSettings, startingCall } from './lazy.ts';
 import { Ringing } from './ringing.tsx';
 import { StartDialog } from './start-dialog.tsx';
 
-await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
 /** The maximum number of participants that are listed by name. */
-const NAMED = 5;
+const MAX_NAMES = 5;
 
 export function CallButton({ room }: { room: string }): VNode {
   return (
@@ -33,7 +33,7 @@ export function CallButton({ room }: { room: string }): VNode {
 }
 
 export function CallCard({ event, joined = [] }: { event: EventJson; joined: readonly string[] | undefined }): VNode {
-  const names = joined.slice(0, NAMED).map(person => nameOf(personOf(person).value));
+  const names = joined.slice(0, MAX_NAMES).map(person => nameOf(personOf(person).value));
   return (
     <div class="call-card">
       <Icon of={Video} size={22} />

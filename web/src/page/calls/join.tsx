@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import type { JoinCallResponseJson } from '../../gen/hansard/v1/call_pb.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { incomingCall, request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { t } from '../words.ts';
@@ -24,7 +24,7 @@ export async function join({ room, seq }: { room?: string; seq?: string }): Prom
     if (tab) tab.opener = null;
     else blockedUrl.value = url;
   } catch (error) {
-    tell(error);
+    showError(error);
   }
   isJoining = false;
 }

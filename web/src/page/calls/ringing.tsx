@@ -3,9 +3,9 @@ import { X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { clusterNow } from '../../shared/clock.ts';
-import { isTalk } from '../../shared/news.ts';
+import { isDm } from '../../shared/news.ts';
 import { wantsQuiet } from '../notify.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
 import { route } from '../route.ts';
 import { incomingCall, personOf, request, roomOf } from '../session.ts';
@@ -28,12 +28,12 @@ export function Ringing(): VNode | null {
   const leftMs = Date.parse(event?.time ?? '') + RING_SECONDS * 1000 - clusterNow();
   // The open room is marked as read immediately. Any other room was read on a device where the user saw the call.
   const isSeen = room && room.read >= Number(event?.seq) && (route()[1] !== room.id || document.hidden);
-  const rings = room && isTalk(room) && room.notify !== 'ROOM_NOTIFY_NOTHING' && leftMs > 0 && !isSeen && !wantsQuiet();
+  const rings = room && isDm(room) && room.notify !== 'ROOM_NOTIFY_NOTHING' && leftMs > 0 && !isSeen && !wantsQuiet();
   useEffect(() => (rings ? ring(leftMs) : undefined), [event, rings]);
   if (!event || !rings) return null;
-  const putOff = (): void => {
+  const decline = (): void => {
     stop();
-    request('MessageService/SendMessage', { room: room.id, text: t('call-later-text') }).catch(tell);
+    request('MessageService/SendMessage', { room: room.id, text: t('call-later-text') }).catch(showError);
   };
   const title = t('call-from', { name: nameOf(personOf(event.sender ?? '').value) });
   return (
@@ -47,7 +47,7 @@ export function Ringing(): VNode | null {
         <Icon of={X} />
       </button>
       <footer>
-        <button type="button" class="button" onClick={putOff}>
+        <button type="button" class="button" onClick={decline}>
           {t('call-later')}
         </button>
         <button type="button" class="button primary" onClick={() => void join(event)}>

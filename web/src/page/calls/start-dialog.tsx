@@ -4,9 +4,9 @@ import type { StartCallResponseJson } from '../../gen/hansard/v1/call_pb.ts';
 import { timeOf } from '../../model/time.ts';
 import { Refused } from '../../session/fault.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { isTalk } from '../../shared/news.ts';
+import { isDm } from '../../shared/news.ts';
 import { PersonSummary } from '../people.tsx';
-import { prefer, preferences } from '../preferences.ts';
+import { preferences, setPreferences } from '../preferences.ts';
 import { messageOf, openedRoom } from '../room/open-room.ts';
 import { titleOf } from '../room/title.tsx';
 import { request, roomOf } from '../session.ts';
@@ -39,7 +39,7 @@ export function StartDialog({ room: id }: { room: string }): VNode | null {
     setBusy(true);
     try {
       const { commit = {} } = await request<StartCallResponseJson>('MessageService/StartCall', { room: id, link });
-      if (link) prefer({ meetingLink: link });
+      if (link) setPreferences({ meetingLink: link });
       close();
       await join(commit);
     } catch (error) {
@@ -49,10 +49,10 @@ export function StartDialog({ room: id }: { room: string }): VNode | null {
     }
   };
   return (
-    <Dialog title={t(isTalk(room) ? 'call-with' : 'call-in', { name: titleOf(room) })} onClose={close}>
+    <Dialog title={t(isDm(room) ? 'call-with' : 'call-in', { name: titleOf(room) })} onClose={close}>
       <form class="fields call-form" onSubmit={event => void start(event)}>
         {room.peer && <PersonSummary id={room.peer} />}
-        <p>{t(isTalk(room) ? 'call-rings' : 'call-invites')}</p>
+        <p>{t(isDm(room) ? 'call-rings' : 'call-invites')}</p>
         {recent && (
           <button
             type="button"

@@ -1,18 +1,18 @@
 // The directory of users, groups and custom emoji. It is a separate chunk with its own translations.
 import './colleagues.css';
 import type { VNode } from 'preact';
-import { asked } from '../route.ts';
+import { queryParams } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
 import { me, personOf } from '../session.ts';
 import { Page } from '../ui/page.tsx';
-import { learnWords, t } from '../words.ts';
+import { loadTranslations, t } from '../words.ts';
 import { EmojiTab } from './emoji-tab.tsx';
 import { GroupsTab } from './groups-tab.tsx';
 import { PeopleTab } from './people-tab.tsx';
 
-export { OwnFace, RemoveFace } from './face.tsx';
+export { OwnAvatar, RemoveAvatar } from './face.tsx';
 
-await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
 const TABS = [
   { name: 'people', Tab: PeopleTab },
@@ -22,20 +22,20 @@ const TABS = [
 
 export function Colleagues(): VNode {
   const hasTabs = hasLevel3.value && personOf(me.value).value?.zone !== 'ZONE_OUTSIDE';
-  const now = TABS.find(({ name }) => name === asked().get('tab')) ?? TABS[0];
+  const current = TABS.find(({ name }) => name === queryParams().get('tab')) ?? TABS[0];
   return (
     <Page title={t('directory')}>
       <div class="directory">
         {hasTabs && (
           <nav aria-label={t('directory')}>
             {TABS.map(({ name }) => (
-              <a key={name} href={`/directory?tab=${name}`} aria-current={name === now.name ? 'page' : undefined}>
+              <a key={name} href={`/directory?tab=${name}`} aria-current={name === current.name ? 'page' : undefined}>
                 {t(`tab-directory-${name}`)}
               </a>
             ))}
           </nav>
         )}
-        <now.Tab />
+        <current.Tab />
       </div>
     </Page>
   );

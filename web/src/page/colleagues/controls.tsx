@@ -1,39 +1,39 @@
 // Controls shared by the directory's tabs.
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { isOperator } from '../server.ts';
 import { me } from '../session.ts';
-import { refused } from '../ui/form-dialog.tsx';
+import { validationError } from '../ui/form-dialog.tsx';
 import { isTouch } from '../ui/keys.ts';
 import { t } from '../words.ts';
 
 /** The number of rows shown initially, and added by each *Show more*. */
 export const PAGE = 48;
 
-export const manages = (creator: string | undefined): boolean =>
+export const canManage = (creator: string | undefined): boolean =>
   Boolean(creator) && (creator === me.value || isOperator.value);
 
 /** Loads a list. Returns its items and a function that reloads it. */
-export function useList<Item>(read: (anew: boolean) => Promise<Item[]>): [Item[] | undefined, () => void] {
+export function useList<Item>(read: (reload: boolean) => Promise<Item[]>): [Item[] | undefined, () => void] {
   const [items, setItems] = useState<Item[]>();
-  const reread = (): void => {
+  const refresh = (): void => {
     read(true).then(setItems, error => {
       setItems(known => known ?? []);
-      tell(error);
+      showError(error);
     });
   };
-  useEffect(reread, []);
-  return [items, reread];
+  useEffect(refresh, []);
+  return [items, refresh];
 }
 
 export function SearchBar({
   label,
-  onWords,
+  onQuery,
   children,
 }: {
   label: string;
-  onWords: (words: string) => void;
+  onQuery: (query: string) => void;
   children?: ComponentChildren;
 }): VNode {
   const field = useRef<HTMLInputElement>(null);
@@ -49,7 +49,7 @@ export function SearchBar({
         aria-label={label}
         placeholder={label}
         maxlength={40}
-        onInput={event => onWords(event.currentTarget.value)}
+        onInput={event => onQuery(event.currentTarget.value)}
       />
       {children}
     </div>
@@ -95,7 +95,7 @@ export function nameIn(form: FormData): string {
     .replaceAll('ß', 'ss')
     .trim()
     .replace(/\s+/g, '-');
-  if (!/^(?=.*[a-z])[\w-]{2,32}$/.test(name)) throw refused('handle-wrong');
+  if (!/^(?=.*[a-z])[\w-]{2,32}$/.test(name)) throw validationError('handle-wrong');
   return name;
 }
 

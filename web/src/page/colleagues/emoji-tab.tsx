@@ -6,17 +6,17 @@ import { messageOf } from '../room/open-room.ts';
 import { request } from '../session.ts';
 import { PersonName } from '../ui/avatar.tsx';
 import { EmojiOf } from '../ui/custom-emoji.tsx';
-import { FormDialog, refused } from '../ui/form-dialog.tsx';
+import { FormDialog, validationError } from '../ui/form-dialog.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { manages, NameField, nameIn, PAGE, PictureButton, SearchBar, ShowMore, useList } from './controls.tsx';
+import { canManage, NameField, nameIn, PAGE, PictureButton, SearchBar, ShowMore, useList } from './controls.tsx';
 import { readCustomEmoji } from './lists.ts';
 import { forgetEmoji } from './pictures.ts';
 import { base64Of, shrink } from './shrink.ts';
 
 async function add(form: FormData): Promise<void> {
   const picture = form.get('picture');
-  if (!picture) throw refused('picture-missing');
+  if (!picture) throw validationError('picture-missing');
   await request('PersonService/AddEmoji', { name: nameIn(form), picture });
 }
 
@@ -26,20 +26,20 @@ async function remove(name: string): Promise<void> {
 }
 
 export function EmojiTab(): VNode {
-  const [emoji, reread] = useList(readCustomEmoji);
-  const [words, setWords] = useState('');
+  const [emoji, refresh] = useList(readCustomEmoji);
+  const [query, setQuery] = useState('');
   const [shown, setShown] = useState(PAGE);
-  const found = emoji?.filter(({ name = '' }) => matches(name, words));
+  const found = emoji?.filter(({ name = '' }) => matches(name, query));
   return (
     <>
-      <SearchBar label={t('find-emoji')} onWords={setWords}>
-        <FormDialog isPrimary title={t('add-emoji')} action={t('add')} submit={add} onDone={reread}>
+      <SearchBar label={t('find-emoji')} onQuery={setQuery}>
+        <FormDialog isPrimary title={t('add-emoji')} action={t('add')} submit={add} onDone={refresh}>
           <NameField />
           <PictureField />
         </FormDialog>
       </SearchBar>
       {!found && <Loading />}
-      {found?.length === 0 && <Empty title={t(words ? 'nothing-found' : 'no-emoji')} text={t('emoji-text')} />}
+      {found?.length === 0 && <Empty title={t(query ? 'nothing-found' : 'no-emoji')} text={t('emoji-text')} />}
       <ul class="tiles">
         {found?.slice(0, shown).map(({ name = '', creator = '', digest }) => (
           <li key={name}>
@@ -54,13 +54,13 @@ export function EmojiTab(): VNode {
                 </small>
               </span>
             </div>
-            {manages(creator) && (
+            {canManage(creator) && (
               <FormDialog
                 isLink
                 title={t('directory-remove')}
                 action={t('directory-remove')}
                 submit={() => remove(name)}
-                onDone={reread}
+                onDone={refresh}
               >
                 <p>{t('remove-emoji-text', { name })}</p>
               </FormDialog>

@@ -1,29 +1,29 @@
 // Controls to set and remove a user's avatar.
 import type { VNode } from 'preact';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
-import { tell } from '../room/actions.ts';
-import { learnPeople, me, personOf, request } from '../session.ts';
+import { showError } from '../room/actions.ts';
+import { cachePeople, me, personOf, request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { nameOf } from '../ui/name.ts';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { PictureButton } from './controls.tsx';
 import { base64Of, shrink } from './shrink.ts';
 
 async function change(method: 'SetFace' | 'RemoveFace', body: object): Promise<void> {
-  learnPeople([(await request<{ person: PersonJson }>(`PersonService/${method}`, body)).person]);
+  cachePeople([(await request<{ person: PersonJson }>(`PersonService/${method}`, body)).person]);
 }
 
-export function OwnFace(): VNode {
+export function OwnAvatar(): VNode {
   const set = async (file: File): Promise<void> => {
     await change('SetFace', { picture: base64Of(await shrink(file, 'face')) });
-    say(t('saved'));
+    showToast(t('saved'));
   };
   return (
     <>
-      <PictureButton onFile={file => set(file).catch(tell)} />
+      <PictureButton onFile={file => set(file).catch(showError)} />
       {personOf(me.value).value?.face && (
-        <button type="button" class="link" onClick={() => change('RemoveFace', {}).catch(tell)}>
+        <button type="button" class="link" onClick={() => change('RemoveFace', {}).catch(showError)}>
           {t('remove-face')}
         </button>
       )}
@@ -32,14 +32,14 @@ export function OwnFace(): VNode {
 }
 
 /** Lets an operator remove another user's avatar. */
-export function RemoveFace({ id }: { id: string }): VNode {
+export function RemoveAvatar({ id }: { id: string }): VNode {
   return (
     <FormDialog
       isLink
       title={t('remove-face')}
       action={t('directory-remove')}
       submit={() => change('RemoveFace', { person: id })}
-      onDone={() => say(t('saved'))}
+      onDone={() => showToast(t('saved'))}
     >
       <p>{t('remove-face-text', { name: nameOf(personOf(id).value) })}</p>
     </FormDialog>

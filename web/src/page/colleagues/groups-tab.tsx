@@ -10,22 +10,22 @@ import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { byName, nameOf, seen } from '../ui/name.ts';
+import { byName, nameOf, stripBidi } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { manages, NameField, nameIn, PAGE, SearchBar, ShowMore, useList } from './controls.tsx';
+import { canManage, NameField, nameIn, PAGE, SearchBar, ShowMore, useList } from './controls.tsx';
 
 const originOf = ({ creator }: Group): string =>
   creator ? t('made-by', { name: nameOf(personOf(creator).value) }) : t('company-group');
 
 export function GroupsTab(): VNode {
-  const [groups, reread] = useList(readAllGroups);
-  const [words, setWords] = useState('');
+  const [groups, refresh] = useList(readAllGroups);
+  const [query, setQuery] = useState('');
   const [shown, setShown] = useState(PAGE);
   const [openedId, open] = useState('');
   const isOwn = ({ joined, creator }: Group): number => Number(joined || creator === me.value);
-  const found = groups?.filter(({ name = '' }) => matches(name, words)).sort((a, b) => isOwn(b) - isOwn(a));
+  const found = groups?.filter(({ name = '' }) => matches(name, query)).sort((a, b) => isOwn(b) - isOwn(a));
   const opened = groups?.find(({ id }) => id === openedId);
   const create = async (form: FormData): Promise<void> => {
     const body = { name: nameIn(form), members: [me.peek()] };
@@ -33,14 +33,14 @@ export function GroupsTab(): VNode {
   };
   return (
     <>
-      <SearchBar label={t('find-groups')} onWords={setWords}>
-        <FormDialog isPrimary title={t('new-custom-group')} action={t('create')} submit={create} onDone={reread}>
+      <SearchBar label={t('find-groups')} onQuery={setQuery}>
+        <FormDialog isPrimary title={t('new-custom-group')} action={t('create')} submit={create} onDone={refresh}>
           <p>{t('groups-text')}</p>
           <NameField />
         </FormDialog>
       </SearchBar>
       {!found && <Loading />}
-      {found?.length === 0 && <Empty title={t(words ? 'nothing-found' : 'no-groups')} text={t('groups-text')} />}
+      {found?.length === 0 && <Empty title={t(query ? 'nothing-found' : 'no-groups')} text={t('groups-text')} />}
       <ul class="tiles">
         {found?.slice(0, shown).map(group => (
           <li key={group.id}>
@@ -48,7 +48,7 @@ export function GroupsTab(): VNode {
               <Icon of={group.creator ? UsersRound : Building2} size={24} />
               <span>
                 <strong>
-                  @{seen(group.name ?? '')}
+                  @{stripBidi(group.name ?? '')}
                   {group.joined && <span class="tag">{t('group-joined')}</span>}
                 </strong>
                 <small>
@@ -61,27 +61,27 @@ export function GroupsTab(): VNode {
         ))}
       </ul>
       {found && found.length > shown && <ShowMore onClick={() => setShown(shown + PAGE)} />}
-      {opened && <GroupDialog group={opened} onChange={reread} onClose={() => open('')} />}
+      {opened && <GroupDialog group={opened} onChange={refresh} onClose={() => open('')} />}
     </>
   );
 }
 
 function GroupDialog({ group, onChange, onClose }: { group: Group; onChange: () => void; onClose: () => void }): VNode {
   const { id = '', name = '', creator, joined } = group;
-  const [members, reread] = useList(async () =>
+  const [members, refresh] = useList(async () =>
     (await readGroupMembers(id)).sort(byName).map(person => person.id ?? ''),
   );
   const [shown, setShown] = useState(PAGE);
   const [fault, setFault] = useState('');
-  const canChange = joined || manages(creator);
-  const ask = (method: string, body = {}) => request(`PersonService/${method}`, { group: id, ...body });
+  const canChange = joined || canManage(creator);
+  const groupRequest = (method: string, body = {}) => request(`PersonService/${method}`, { group: id, ...body });
   const change = async (body: { add: string[] } | { remove: string[] }): Promise<void> => {
-    setFault(await ask('ChangeCustomGroupMembers', body).then(() => '', messageOf));
-    reread();
+    setFault(await groupRequest('ChangeCustomGroupMembers', body).then(() => '', messageOf));
+    refresh();
     onChange();
   };
   return (
-    <Dialog title={`@${seen(name)}`} class="group-dialog" onClose={onClose}>
+    <Dialog title={`@${stripBidi(name)}`} class="group-dialog" onClose={onClose}>
       <p class="quiet">
         {t('members', { members: group.members ?? 0 })} · {originOf(group)}
       </p>
@@ -109,7 +109,7 @@ function GroupDialog({ group, onChange, onClose }: { group: Group; onChange: () 
       {canChange && members && (
         <section>
           <h3>{t('add-to-group')}</h3>
-          <PersonPicker withReader without={members} onPick={person => change({ add: [person] })} />
+          <PersonPicker withSelf without={members} onPick={person => change({ add: [person] })} />
         </section>
       )}
       {creator && !canChange && <p class="quiet">{t('group-ask')}</p>}
@@ -124,12 +124,12 @@ function GroupDialog({ group, onChange, onClose }: { group: Group; onChange: () 
             {t('leave-custom-group')}
           </button>
         )}
-        {manages(creator) && (
+        {canManage(creator) && (
           <>
             <FormDialog
               title={t('rename-group')}
               action={t('save')}
-              submit={form => ask('RenameCustomGroup', { name: nameIn(form) })}
+              submit={form => groupRequest('RenameCustomGroup', { name: nameIn(form) })}
               onDone={onChange}
             >
               <NameField name={name} />
@@ -137,7 +137,7 @@ function GroupDialog({ group, onChange, onClose }: { group: Group; onChange: () 
             <FormDialog
               title={t('delete')}
               action={t('end-group')}
-              submit={() => ask('EndCustomGroup')}
+              submit={() => groupRequest('EndCustomGroup')}
               onDone={onChange}
             >
               <p>{t('end-group-text', { name })}</p>

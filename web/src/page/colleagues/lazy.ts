@@ -3,5 +3,5 @@ import { lazy } from '../ui/lazy.tsx';
 
 const load = () => import('./colleagues.tsx');
 
-export const OwnFace = lazy(async () => (await load()).OwnFace, true);
-export const RemoveFace = lazy(async () => (await load()).RemoveFace, true);
+export const OwnAvatar = lazy(async () => (await load()).OwnAvatar, true);
+export const RemoveAvatar = lazy(async () => (await load()).RemoveAvatar, true);

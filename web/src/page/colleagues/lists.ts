@@ -1,20 +1,20 @@
 // Loads complete lists from `PersonService`.
 import type { CustomEmojiJson } from '../../gen/hansard/v1/person_pb.ts';
-import { remembered } from '../remembered.ts';
+import { cachedList } from '../remembered.ts';
 import { call } from '../session.ts';
 
 const PAGE = 1000;
-const MOST_PAGES = 20;
+const MAX_PAGES = 20;
 
 /** Fetches the pages of a list, and concatenates their `field` arrays. */
 export async function readAll<Item>(method: string, field: string, body = {}): Promise<Item[]> {
   type Page = Record<string, Item[]> & { nextPageToken?: string };
   const all: Item[] = [];
   let pageToken = '';
-  for (let page = 0; page < MOST_PAGES; page++) {
-    const answer = await call<Page>(`PersonService/${method}`, { ...body, pageSize: PAGE, pageToken });
-    all.push(...(answer[field] ?? []));
-    pageToken = answer.nextPageToken ?? '';
+  for (let page = 0; page < MAX_PAGES; page++) {
+    const response = await call<Page>(`PersonService/${method}`, { ...body, pageSize: PAGE, pageToken });
+    all.push(...(response[field] ?? []));
+    pageToken = response.nextPageToken ?? '';
     if (!pageToken) break;
   }
   return all;
@@ -23,11 +23,11 @@ export async function readAll<Item>(method: string, field: string, body = {}): P
 /** Returns a loader for a cached list that is sorted by name. Passing true reloads the list. */
 export function namedList<Item extends { name?: string }>(
   read: () => Promise<Item[]>,
-): (anew?: boolean) => Promise<Item[]> {
+): (reload?: boolean) => Promise<Item[]> {
   const sorted = async () => (await read()).sort(({ name: a = '' }, { name: b = '' }) => a.localeCompare(b));
-  let list = remembered(sorted);
-  return anew => {
-    if (anew) list = remembered(sorted);
+  let list = cachedList(sorted);
+  return reload => {
+    if (reload) list = cachedList(sorted);
     return list();
   };
 }

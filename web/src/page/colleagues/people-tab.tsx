@@ -7,9 +7,9 @@ import { findPeople } from '../directory.ts';
 import { canWriteTo, openDirect } from '../palette.tsx';
 import { PersonCard } from '../panel/person.tsx';
 import { useLocalTime } from '../people.tsx';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { hasLevel3 } from '../server.ts';
-import { call, learnPeople, me, personOf } from '../session.ts';
+import { cachePeople, call, me, personOf } from '../session.ts';
 import { Avatar, Outsider } from '../ui/avatar.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -19,7 +19,7 @@ import { t } from '../words.ts';
 import { PAGE, SearchBar, ShowMore } from './controls.tsx';
 
 /** The debounce delay for searches. */
-const PAUSE_MS = 200;
+const DEBOUNCE_MS = 200;
 
 async function read(query: string, pageToken: string): Promise<Found> {
   try {
@@ -36,27 +36,27 @@ async function read(query: string, pageToken: string): Promise<Found> {
 }
 
 export function PeopleTab(): VNode {
-  const [wanted, setWanted] = useState({ words: '', pageToken: '' });
+  const [search, setSearch] = useState({ words: '', pageToken: '' });
   const [found, setFound] = useState<Found & { words: string }>();
   const [opened, setOpened] = useState('');
   useEffect(() => {
-    const { words, pageToken } = wanted;
-    let isWanted = true;
+    const { words, pageToken } = search;
+    let isCurrent = true;
     const show = ({ people = [], ...rest }: Found): void => {
-      learnPeople(people);
-      if (isWanted)
+      cachePeople(people);
+      if (isCurrent)
         setFound(before => ({ ...rest, words, people: pageToken ? [...(before?.people ?? []), ...people] : people }));
     };
-    const timer = setTimeout(() => read(words, pageToken).then(show, tell), words && !pageToken ? PAUSE_MS : 0);
+    const timer = setTimeout(() => read(words, pageToken).then(show, showError), words && !pageToken ? DEBOUNCE_MS : 0);
     return () => {
-      isWanted = false;
+      isCurrent = false;
       clearTimeout(timer);
     };
-  }, [wanted]);
-  const pageToken = found?.words === wanted.words && found.nextPageToken;
+  }, [search]);
+  const pageToken = found?.words === search.words && found.nextPageToken;
   return (
     <>
-      <SearchBar label={t('find-colleagues')} onWords={words => setWanted({ words: words.trim(), pageToken: '' })} />
+      <SearchBar label={t('find-colleagues')} onQuery={words => setSearch({ words: words.trim(), pageToken: '' })} />
       {!found && <Loading />}
       {found?.incomplete && <p class="quiet">{t('directory-incomplete')}</p>}
       {found?.people?.length === 0 && <Empty title={t('nothing-found')} />}
@@ -65,7 +65,7 @@ export function PeopleTab(): VNode {
           <Colleague key={id} id={id} onOpen={() => setOpened(id)} />
         ))}
       </ul>
-      {pageToken && <ShowMore onClick={() => setWanted({ ...wanted, pageToken })} />}
+      {pageToken && <ShowMore onClick={() => setSearch({ ...search, pageToken })} />}
       {opened && (
         <Dialog title={t('profile')} onClose={() => setOpened('')}>
           <PersonCard id={opened} />

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ContactAskJson } from '../../gen/hansard/v1/policy_pb.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { personOf, request } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Dialog } from '../ui/dialog.tsx';
@@ -16,7 +16,7 @@ export type Change = (method: string, body: object) => void;
 export const changeContact =
   (then: () => void): Change =>
   (method, body) =>
-    void request(`PolicyService/${method}`, body).then(then, tell);
+    void request(`PolicyService/${method}`, body).then(then, showError);
 
 interface Props {
   ask: ContactAskJson;
@@ -24,17 +24,19 @@ interface Props {
   change: Change;
 }
 
-export function Ask({ ask, approves, change }: Props): VNode {
+export function ContactRequest({ ask, approves, change }: Props): VNode {
   const { id = '', asker = '', name, person = '', reason, state = 'ASK_STATE_UNSPECIFIED' } = ask;
   const [isChoosing, choose] = useState(false);
   const isOpen = state === 'ASK_STATE_OPEN';
-  const who = nameOf(personOf(asker).value);
+  const requesterName = nameOf(personOf(asker).value);
   const allow = (other: string): void => change('AllowContact', { person: asker, other, ask: id });
   return (
     <li>
       <Avatar id={asker} />
       <div>
-        <strong>{t('contact-ask', { who, whom: person ? nameOf(personOf(person).value) : (name ?? '') })}</strong>
+        <strong>
+          {t('contact-ask', { who: requesterName, whom: person ? nameOf(personOf(person).value) : (name ?? '') })}
+        </strong>
         {!(approves && isOpen) && <span class="tag">{t('ask-state', { state })}</span>}
         <small>{reason}</small>
         {approves && isOpen && !person && <small>{t('contact-nobody', { name: name ?? '' })}</small>}
@@ -56,7 +58,7 @@ export function Ask({ ask, approves, change }: Props): VNode {
         </div>
       )}
       {isChoosing && (
-        <Dialog title={t('contact-who', { who })} onClose={() => choose(false)}>
+        <Dialog title={t('contact-who', { who: requesterName })} onClose={() => choose(false)}>
           <PersonPicker
             onPick={other => {
               choose(false);

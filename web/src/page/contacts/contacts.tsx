@@ -4,8 +4,8 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ContactAskJson, ContactJson, ListContactsResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
 import { dateOf } from '../../model/time.ts';
 import { Refused } from '../../session/fault.ts';
-import { endIn, LastDay } from '../operate/last-day.tsx';
-import { tell } from '../room/actions.ts';
+import { expiryIn, LastDay } from '../operate/last-day.tsx';
+import { showError } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
 import { call, me, personOf, request, roomOf } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
@@ -14,57 +14,58 @@ import { nameOf } from '../ui/name.ts';
 import { Page } from '../ui/page.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { Ask, type Change, changeContact } from './ask.tsx';
+import { type Change, ContactRequest, changeContact } from './ask.tsx';
 
-const MOST_PAGES = 20;
+const MAX_PAGES = 20;
 
-interface Found {
+interface ContactList {
   contacts: ContactJson[];
   asks: ContactAskJson[];
   /** Whether the current user is an approver. */
   approves: boolean;
 }
 
-export async function readContacts(all: boolean): Promise<Found> {
-  const found: Found = { contacts: [], asks: [], approves: all };
+export async function readContacts(all: boolean): Promise<ContactList> {
+  const found: ContactList = { contacts: [], asks: [], approves: all };
   let pageToken = '';
-  for (let page = 0; page < MOST_PAGES; page++) {
-    const answer = await call<ListContactsResponseJson>('PolicyService/ListContacts', { all, pageToken });
-    found.contacts.push(...(answer.contacts ?? []));
-    found.asks.push(...(answer.asks ?? []));
-    pageToken = answer.nextPageToken ?? '';
+  for (let page = 0; page < MAX_PAGES; page++) {
+    const response = await call<ListContactsResponseJson>('PolicyService/ListContacts', { all, pageToken });
+    found.contacts.push(...(response.contacts ?? []));
+    found.asks.push(...(response.asks ?? []));
+    pageToken = response.nextPageToken ?? '';
     if (!pageToken) break;
   }
   return found;
 }
 
 export function Contacts(): VNode {
-  const [found, setFound] = useState<Found>();
-  const again = (): void => {
-    const own = (error: unknown): Promise<Found> => {
+  const [found, setFound] = useState<ContactList>();
+  const reload = (): void => {
+    const fallBackToOwn = (error: unknown): Promise<ContactList> => {
       if (error instanceof Refused && error.fault.reason === 'NOT_APPROVER') return readContacts(false);
       throw error;
     };
-    readContacts(true).catch(own).then(setFound, tell);
+    readContacts(true).catch(fallBackToOwn).then(setFound, showError);
   };
-  useEffect(again, []);
+  useEffect(reload, []);
   if (!found) return <Page title={t('contacts')}>{<Loading />}</Page>;
   const { contacts, asks, approves } = found;
-  const change = changeContact(again);
+  const change = changeContact(reload);
   return (
     <Page title={t('contacts')}>
-      <AskForm change={change} />
+      <RequestForm change={change} />
       <ul class="lines">
         {asks.map(ask => (
-          <Ask key={ask.id} ask={ask} approves={approves} change={change} />
+          <ContactRequest key={ask.id} ask={ask} approves={approves} change={change} />
         ))}
         {contacts.map(contact => {
           const { person = '', other = '', room = '', until, by = '' } = contact;
           const shown = person === me.value && other ? other : person;
           const people = [person, other].filter(id => id && (approves || id !== me.value));
           const names = people.map(id => nameOf(personOf(id).value));
-          const place = roomOf(room).value;
-          if (room) names.push(place ? t('contact-room', { room: titleOf(place) }) : t('contact-some-room'));
+          const contactRoom = roomOf(room).value;
+          if (room)
+            names.push(contactRoom ? t('contact-room', { room: titleOf(contactRoom) }) : t('contact-some-room'));
           return (
             <li key={`${person} ${other} ${room}`}>
               <Avatar id={shown} />
@@ -76,7 +77,7 @@ export function Contacts(): VNode {
                 </small>
               </div>
               <div class="beside">
-                {approves && <Until contact={contact} onDone={again} />}
+                {approves && <ExpiryDialog contact={contact} onDone={reload} />}
                 <button
                   type="button"
                   class="link"
@@ -95,7 +96,7 @@ export function Contacts(): VNode {
 }
 
 /** Edits the date on which a contact expires. */
-function Until({
+function ExpiryDialog({
   contact: { person, other, room, until },
   onDone,
 }: {
@@ -103,8 +104,8 @@ function Until({
   onDone: () => void;
 }): VNode {
   const submit = (form: FormData): Promise<unknown> => {
-    const whom = room ? { room } : { other };
-    return request('PolicyService/AllowContact', { person, ...whom, until: endIn(form) });
+    const target = room ? { room } : { other };
+    return request('PolicyService/AllowContact', { person, ...target, until: expiryIn(form) });
   };
   return (
     <FormDialog title={t('contact-until')} action={t('save')} isLink submit={submit} onDone={onDone}>
@@ -114,7 +115,7 @@ function Until({
 }
 
 /** Requests a contact by sign-in name, because external users are not listed in the directory. */
-function AskForm({ change }: { change: Change }): VNode {
+function RequestForm({ change }: { change: Change }): VNode {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;

@@ -2,12 +2,12 @@
 import { Camera, Paperclip } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
-import { bytesOf, MOST_BYTES } from '../../model/text.ts';
+import { byteLength, MAX_TEXT_BYTES } from '../../model/text.ts';
 import { mayPostIn } from '../room/actions.ts';
-import { mostBytes } from '../server.ts';
+import { maxFileBytes } from '../server.ts';
 import { Icon } from '../ui/icon.tsx';
 import { MenuItem, Popup } from '../ui/popup.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { attach } from './attached.ts';
 
@@ -16,7 +16,7 @@ const hasCamera = matchMedia('(pointer: coarse) and (hover: none)').matches;
 export function AttachButton({ place }: { place: string }): VNode | null {
   const files = useRef<HTMLInputElement>(null);
   const camera = useRef<HTMLInputElement>(null);
-  if (!mostBytes.value) return null;
+  if (!maxFileBytes.value) return null;
   const take = ({ currentTarget: input }: { currentTarget: HTMLInputElement }): void => {
     attach(place, input.files ?? []);
     // Reset the input, so that the same file can be chosen again.
@@ -66,19 +66,19 @@ export function AttachButton({ place }: { place: string }): VNode | null {
 export function paste(place: string, { clipboardData }: ClipboardEvent): boolean {
   const files = [...(clipboardData?.files ?? [])];
   const text = clipboardData?.getData('text/plain') ?? '';
-  if (mostBytes.peek() && bytesOf(text) > MOST_BYTES) {
+  if (maxFileBytes.peek() && byteLength(text) > MAX_TEXT_BYTES) {
     attach(place, [new File([text], 'text.txt', { type: 'text/plain' })]);
-    say(t('pasted-as-file'));
+    showToast(t('pasted-as-file'));
     return true;
   }
   // A copied table or text may come with an image of itself. In that case, paste the text.
-  if (!mostBytes.peek() || !files.length || text) return false;
+  if (!maxFileBytes.peek() || !files.length || text) return false;
   attach(place, files);
   return true;
 }
 
 /** A part of the page on which files can be dropped. */
-export function DropPlace(props: {
+export function DropZone(props: {
   place: string;
   as: 'main' | 'div';
   class: string;
@@ -86,7 +86,7 @@ export function DropPlace(props: {
 }): VNode {
   const [isOver, setOver] = useState(false);
   const hasFiles = (event: DragEvent): boolean =>
-    mostBytes.peek() > 0 && mayPostIn(props.place) && !!event.dataTransfer?.types.includes('Files');
+    maxFileBytes.peek() > 0 && mayPostIn(props.place) && !!event.dataTransfer?.types.includes('Files');
   const { as: Part, place, children } = props;
   return (
     <Part

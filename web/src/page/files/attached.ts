@@ -2,7 +2,7 @@
 import { effect, type Signal, signal } from '@preact/signals';
 import type { Fault } from '../../session/fault.ts';
 import type { SentFile } from '../../shared/news.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { me } from '../session.ts';
 
 export interface Attachment extends SentFile {
@@ -22,14 +22,15 @@ export interface Attachment extends SentFile {
 /** The attachments of all rooms, in the order in which they were added. */
 export const attached = signal<readonly Attachment[]>([]);
 /** The places whose draft is sent automatically when its uploads complete. */
-export const going = signal<ReadonlySet<string>>(new Set());
+export const autoSending = signal<ReadonlySet<string>>(new Set());
 
 /** The localStorage key that is set while IndexedDB may hold unsent files. */
-export const LEFT = 'hansard.files';
+export const HAS_FILES_KEY = 'hansard.files';
 
 const load = () => import('./files.ts');
 
-export const attachedTo = (place: string): Attachment[] => attached.value.filter(one => one.place === place);
+export const attachedTo = (place: string): Attachment[] =>
+  attached.value.filter(attachment => attachment.place === place);
 
 /** Resolves when all chosen files are in `attached`. Sending waits for it, so that those files are included. */
 export let attaching: Promise<void> = Promise.resolve();
@@ -37,19 +38,19 @@ export let attaching: Promise<void> = Promise.resolve();
 export function attach(place: string, files: Iterable<File>): void {
   // Copy the list, because the input is reset before the upload code has loaded.
   const chosen = [...files];
-  if (chosen.length) attaching = load().then(({ add }) => add(place, chosen), tell);
+  if (chosen.length) attaching = load().then(({ add }) => add(place, chosen), showError);
 }
 
 /** Sends a place's draft with its files as soon as they are uploaded. */
-export function letGo(place: string): void {
-  void load().then(({ go }) => go(place, true));
+export function sendWhenUploaded(place: string): void {
+  void load().then(({ setAutoSend }) => setAutoSend(place, true));
 }
 
 /** Re-attaches the uploaded files of a message that was not sent. */
 export function attachAgain(place: string, files: readonly SentFile[]): void {
-  void load().then(({ addSent }) => addSent(place, files));
+  void load().then(({ addUploaded }) => addUploaded(place, files));
 }
 
 effect(() => {
-  if (me.value && localStorage.getItem(LEFT)) void load().then(({ restore }) => restore(me.peek()));
+  if (me.value && localStorage.getItem(HAS_FILES_KEY)) void load().then(({ restore }) => restore(me.peek()));
 });

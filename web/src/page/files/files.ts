@@ -1,9 +1,9 @@
 // The chunk that is loaded when the user first sends or sees a file.
-import { learnWords } from '../words.ts';
+import { loadTranslations } from '../words.ts';
 
 export { copiesOf } from './opened.ts';
 export { Files } from './shown.tsx';
 export { Tray } from './tray.tsx';
-export { add, addSent, go, restore } from './uploads.ts';
+export { add, addUploaded, restore, setAutoSend } from './uploads.ts';
 
-await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));

@@ -5,16 +5,16 @@ import { textOf } from '../room/open-room.ts';
 import { accessToken } from '../session.ts';
 
 /** The size of the picture cache in bytes. It lets pictures appear immediately when scrolling back. */
-const MOST_KEPT = 32e6;
-const kept = new Map<string, { address: string; size: number }>();
+const MAX_CACHE_BYTES = 32e6;
+const cache = new Map<string, { address: string; size: number }>();
 
 export const isPicture = ({ mediaType = '' }: FileJson): boolean => /^image\/(png|jpeg|gif|webp)$/.test(mediaType);
 
-async function bytesOf(address: string): Promise<Blob> {
-  const answer = await fetch(address, { headers: { authorization: `Bearer ${await accessToken()}` } });
-  if (answer.ok) return answer.blob();
-  const fault = faultOf(await answer.json().catch(() => undefined));
-  throw new Error(textOf(fault) || answer.statusText);
+async function fetchBlob(address: string): Promise<Blob> {
+  const response = await fetch(address, { headers: { authorization: `Bearer ${await accessToken()}` } });
+  if (response.ok) return response.blob();
+  const fault = faultOf(await response.json().catch(() => undefined));
+  throw new Error(textOf(fault) || response.statusText);
 }
 
 /** Downloads a message's clean files for re-upload, so that the scanner and the new room's rules check them again. */
@@ -22,29 +22,29 @@ export async function copiesOf({ room, seq, files = [] }: EventJson): Promise<Fi
   const copies: File[] = [];
   for (const [at, { name = '', mediaType: type = '', state }] of files.entries())
     if (state === 'FILE_STATE_CLEAN')
-      copies.push(new File([await bytesOf(`/v1/files/${room}/${seq}/${at + 1}`)], name, { type }));
+      copies.push(new File([await fetchBlob(`/v1/files/${room}/${seq}/${at + 1}`)], name, { type }));
   return copies;
 }
 
 /** Returns an object URL for a picture. It is used only as an image source, whatever the file contains. */
 export async function picture(address: string): Promise<string> {
-  const known = kept.get(address);
+  const known = cache.get(address);
   if (known) {
-    kept.delete(address);
-    kept.set(address, known);
+    cache.delete(address);
+    cache.set(address, known);
     return known.address;
   }
-  const bytes = await bytesOf(address);
-  const made = { address: URL.createObjectURL(bytes), size: bytes.size };
-  kept.set(address, made);
-  let sum = [...kept.values()].reduce((sum, { size }) => sum + size, 0);
-  for (const [old, { address, size }] of kept) {
-    if (sum <= MOST_KEPT || address === made.address) break;
+  const bytes = await fetchBlob(address);
+  const entry = { address: URL.createObjectURL(bytes), size: bytes.size };
+  cache.set(address, entry);
+  let sum = [...cache.values()].reduce((sum, { size }) => sum + size, 0);
+  for (const [old, { address, size }] of cache) {
+    if (sum <= MAX_CACHE_BYTES || address === entry.address) break;
     URL.revokeObjectURL(address);
-    kept.delete(old);
+    cache.delete(old);
     sum -= size;
   }
-  return made.address;
+  return entry.address;
 }
 
 /** Returns a thumbnail. There is none for a picture that is broken or too large. */
@@ -54,15 +54,15 @@ export const preview = (address: string): Promise<string> =>
 /** Downloads a file and saves it as `name`. */
 export async function download(address: string, name: string): Promise<void> {
   // With a session cookie, the browser can download a file of any size itself. A pasted token requires `fetch`.
-  const isOwn = sessionStorage.getItem('hansard.token');
-  save(isOwn ? await bytesOf(address) : address, name);
+  const pastedToken = sessionStorage.getItem('hansard.token');
+  save(pastedToken ? await fetchBlob(address) : address, name);
 }
 
 /** Makes the browser save a blob, or the resource at a URL. */
-export function save(what: Blob | string, name: string): void {
+export function save(source: Blob | string, name: string): void {
   const link = document.createElement('a');
-  link.href = typeof what === 'string' ? what : URL.createObjectURL(what);
+  link.href = typeof source === 'string' ? source : URL.createObjectURL(source);
   link.download = name;
   link.click();
-  if (typeof what !== 'string') setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+  if (typeof source !== 'string') setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }

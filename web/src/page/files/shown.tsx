@@ -2,12 +2,12 @@
 import { Download, File, ShieldAlert, ShieldQuestionMark } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { sizeOf } from '../../model/size.ts';
+import { formatSize } from '../../model/size.ts';
 import type { EventJson } from '../../shared/news.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { Icon } from '../ui/icon.tsx';
-import { seen } from '../ui/name.ts';
+import { stripBidi } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { download, isPicture, preview } from './opened.ts';
 import { type Located, Viewer } from './viewer.tsx';
@@ -33,26 +33,26 @@ const isShown = ({ file }: Located): boolean => file.state === CLEAN && isPictur
 
 export function Files({ event, among, look, tabIndex = -1 }: FilesProps): VNode {
   const [viewed, setViewed] = useState('');
-  const why = look ? `?${new URLSearchParams({ case: look.case ?? '', reason: look.reason ?? '' })}` : '';
+  const auditQuery = look ? `?${new URLSearchParams({ case: look.case ?? '', reason: look.reason ?? '' })}` : '';
   const filesOf = ({ seq, files = [] }: EventJson): Located[] =>
     files.map((file, at) => ({
-      file: { ...file, name: seen(file.name ?? '') },
-      address: `/v1/files/${event.room}/${seq}/${at + 1}${why}`,
+      file: { ...file, name: stripBidi(file.name ?? '') },
+      address: `/v1/files/${event.room}/${seq}/${at + 1}${auditQuery}`,
     }));
   const pictures = (): Located[] => {
-    const all = look ? [] : (among ?? openedRoom(event.room)?.beside(event));
+    const all = look ? [] : (among ?? openedRoom(event.room)?.siblingsOf(event));
     return (all?.some(({ seq }) => seq === event.seq) ? all : [event]).flatMap(filesOf).filter(isShown);
   };
   return (
     <ul class="files">
-      {filesOf(event).map(one => (
-        <li key={one.address}>
-          {isShown(one) ? (
-            <Picture {...one} tabIndex={tabIndex} onOpen={() => setViewed(one.address)} />
+      {filesOf(event).map(located => (
+        <li key={located.address}>
+          {isShown(located) ? (
+            <Picture {...located} tabIndex={tabIndex} onOpen={() => setViewed(located.address)} />
           ) : (
-            <Card {...one} tabIndex={tabIndex} />
+            <Card {...located} tabIndex={tabIndex} />
           )}
-          {viewed === one.address && <Viewer pictures={pictures()} first={viewed} onClose={() => setViewed('')} />}
+          {viewed === located.address && <Viewer pictures={pictures()} first={viewed} onClose={() => setViewed('')} />}
         </li>
       ))}
     </ul>
@@ -72,7 +72,7 @@ function Card({ file: { name = '', bytes, state = 'FILE_STATE_WAITING' }, addres
         <span class="name" title={name}>
           {name}
         </span>
-        <small>{isOpen ? sizeOf(Number(bytes ?? 0)) : t('file-state', { state })}</small>
+        <small>{isOpen ? formatSize(Number(bytes ?? 0)) : t('file-state', { state })}</small>
       </div>
       {isOpen && <Save name={name} address={address} tabIndex={tabIndex} />}
     </div>
@@ -87,7 +87,7 @@ function Save({ name, address, tabIndex }: Omit<Props, 'file'> & { name: string 
       tabIndex={tabIndex}
       aria-label={t('file-save', { name })}
       title={t('file-save', { name })}
-      onClick={() => void download(address, name).catch(tell)}
+      onClick={() => void download(address, name).catch(showError)}
     >
       <Icon of={Download} />
     </button>
@@ -100,13 +100,13 @@ function Picture({ file, address, tabIndex, onOpen }: Props & { onOpen: () => vo
   const [isCard, setCard] = useState(false);
   const { name = '' } = file;
   useEffect(() => {
-    let isWanted = true;
+    let isCurrent = true;
     preview(address).then(
-      found => isWanted && setSource(found),
-      () => isWanted && setCard(true),
+      found => isCurrent && setSource(found),
+      () => isCurrent && setCard(true),
     );
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [address]);
   if (isCard) return <Card file={file} address={address} tabIndex={tabIndex} />;

@@ -1,12 +1,12 @@
 // Shows the attachments of a draft, with their upload progress and errors.
 import { File, RotateCcw, WifiOff, X } from 'lucide';
 import type { VNode } from 'preact';
-import { sizeOf } from '../../model/size.ts';
+import { formatSize } from '../../model/size.ts';
 import { textOf } from '../room/open-room.ts';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
-import { type Attachment, attachedTo, going } from './attached.ts';
-import { go, remove, tryAgain } from './uploads.ts';
+import { type Attachment, attachedTo, autoSending } from './attached.ts';
+import { remove, setAutoSend, tryAgain } from './uploads.ts';
 
 export function Tray({ place }: { place: string }): VNode | null {
   const all = attachedTo(place);
@@ -14,14 +14,14 @@ export function Tray({ place }: { place: string }): VNode | null {
   return (
     <>
       <ul class="tray" aria-label={t('files-with-it')}>
-        {all.map(one => (
-          <Card key={one.id} one={one} />
+        {all.map(attachment => (
+          <Card key={attachment.id} attachment={attachment} />
         ))}
       </ul>
-      {going.value.has(place) && (
+      {autoSending.value.has(place) && (
         <p class="composer-note" role="status">
           {t('files-going')}
-          <button type="button" class="link" onClick={() => go(place, false)}>
+          <button type="button" class="link" onClick={() => setAutoSend(place, false)}>
             {t('files-not-yet')}
           </button>
         </p>
@@ -30,8 +30,8 @@ export function Tray({ place }: { place: string }): VNode | null {
   );
 }
 
-function Card({ one }: { one: Attachment }): VNode {
-  const { name, size, state, refused, picture, id } = one;
+function Card({ attachment }: { attachment: Attachment }): VNode {
+  const { name, size, state, refused, picture, id } = attachment;
   return (
     <li class={state === 'refused' ? 'refused' : undefined}>
       {picture ? <img src={picture} alt="" /> : <Icon of={File} size={24} />}
@@ -42,9 +42,9 @@ function Card({ one }: { one: Attachment }): VNode {
         {state === 'refused' ? (
           <small role="alert">{refused && textOf(refused)}</small>
         ) : state === 'done' ? (
-          <small>{sizeOf(size)}</small>
+          <small>{formatSize(size)}</small>
         ) : (
-          <Progress one={one} />
+          <Progress attachment={attachment} />
         )}
       </div>
       {state === 'refused' && (
@@ -52,7 +52,12 @@ function Card({ one }: { one: Attachment }): VNode {
           <Icon of={RotateCcw} size={16} />
         </button>
       )}
-      <button type="button" class="icon-button" aria-label={t('file-away', { name })} onClick={() => remove(one)}>
+      <button
+        type="button"
+        class="icon-button"
+        aria-label={t('file-away', { name })}
+        onClick={() => remove(attachment)}
+      >
         <Icon of={X} size={16} />
       </button>
     </li>
@@ -60,7 +65,7 @@ function Card({ one }: { one: Attachment }): VNode {
 }
 
 /** A separate component, because it re-renders many times per second. */
-function Progress({ one: { name, size, sent, state } }: { one: Attachment }): VNode {
+function Progress({ attachment: { name, size, sent, state } }: { attachment: Attachment }): VNode {
   return (
     <>
       <progress max={size} value={sent.value} aria-label={t('file-sending', { name })} />
@@ -69,7 +74,7 @@ function Progress({ one: { name, size, sent, state } }: { one: Attachment }): VN
           <Icon of={WifiOff} size={12} /> {t('file-waiting')}
         </small>
       ) : (
-        <small>{t('file-sent', { sent: sizeOf(sent.value), size: sizeOf(size) })}</small>
+        <small>{t('file-sent', { sent: formatSize(sent.value), size: formatSize(size) })}</small>
       )}
     </>
   );

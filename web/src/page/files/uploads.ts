@@ -1,36 +1,38 @@
 // Uploads attachments a few at a time, and resumes them after network failures and reloads.
 import { effect, signal, untracked } from '@preact/signals';
-import { sizeOf } from '../../model/size.ts';
-import { changeFile, dropFile, isFileKept, type Kept, keepFile, readFiles } from '../../shared/files.ts';
-import { drawId } from '../../shared/id.ts';
+import { formatSize } from '../../model/size.ts';
+import { changeFile, dropFile, isFileStored, readFiles, type StoredFile, storeFile } from '../../shared/files.ts';
+import { generateId } from '../../shared/id.ts';
 import type { SentFile } from '../../shared/news.ts';
-import { draftOf, draftsRead } from '../drafts.ts';
+import { draftOf, draftsLoaded } from '../drafts.ts';
 import { readMembers } from '../room/members.ts';
-import { sayIn } from '../room/saying.ts';
-import { mostBytes } from '../server.ts';
+import { sendDraft } from '../room/saying.ts';
+import { maxFileBytes } from '../server.ts';
 import { link, me } from '../session.ts';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { type Attachment, attached, going, LEFT } from './attached.ts';
-import { create, end, Gone, goOn, Never } from './tus.ts';
+import { type Attachment, attached, autoSending, HAS_FILES_KEY } from './attached.ts';
+import { cancel, create, PermanentError, resume, UploadGoneError } from './tus.ts';
 
 /** The maximum number of files per message. */
-const MOST = 10;
-const AT_ONCE = 3;
-const LONGEST_WAIT_MS = 15_000;
+const MAX_FILES = 10;
+const MAX_CONCURRENT = 3;
+const MAX_BACKOFF_MS = 15_000;
 
 /** The contents of the files that are not completely uploaded. */
 const files = new Map<string, File>();
-const underWay = new Map<string, AbortController>();
+const inFlight = new Map<string, AbortController>();
 /** The ids of files restored from an earlier visit. Other tabs may have restored the same files. */
-const left = new Set<string>();
-let last = 0;
+const restored = new Set<string>();
+let lastOrder = 0;
 
 function update(id: string, changed: Partial<Attachment>): void {
-  attached.value = attached.value.map(one => (one.id === id ? { ...one, ...changed } : one));
+  attached.value = attached.value.map(attachment =>
+    attachment.id === id ? { ...attachment, ...changed } : attachment,
+  );
 }
 
-function show({ id, place, name, type, size, upload, file }: Kept): Attachment {
+function toAttachment({ id, place, name, type, size, upload, file }: StoredFile): Attachment {
   const isPicture = file && /^image\/(png|jpeg|gif|webp|avif)$/.test(type);
   return {
     id,
@@ -46,109 +48,118 @@ function show({ id, place, name, type, size, upload, file }: Kept): Attachment {
 }
 
 export function add(place: string, chosen: readonly File[]): void {
-  const room = MOST - attached.peek().filter(one => one.place === place).length;
-  if (chosen.length > room) say(t('files-most', { most: MOST }));
-  for (const file of chosen.slice(0, room)) {
-    if (file.size > mostBytes.peek()) {
-      say(t('file-too-large', { name: file.name, most: sizeOf(mostBytes.peek()) }));
+  const freeSlots = MAX_FILES - attached.peek().filter(attachment => attachment.place === place).length;
+  if (chosen.length > freeSlots) showToast(t('files-most', { most: MAX_FILES }));
+  for (const file of chosen.slice(0, freeSlots)) {
+    if (file.size > maxFileBytes.peek()) {
+      showToast(t('file-too-large', { name: file.name, most: formatSize(maxFileBytes.peek()) }));
       continue;
     }
-    const kept = begin(place, { name: file.name, type: file.type, size: file.size, upload: '' }, file);
-    files.set(kept.id, file);
+    const stored = begin(place, { name: file.name, type: file.type, size: file.size, upload: '' }, file);
+    files.set(stored.id, file);
   }
-  next();
+  startUploads();
 }
 
 /** Attaches files that are already uploaded. */
-export function addSent(place: string, sent: readonly SentFile[]): void {
+export function addUploaded(place: string, sent: readonly SentFile[]): void {
   for (const file of sent) begin(place, file);
 }
 
-function begin(place: string, about: SentFile, file?: File): Kept {
-  last = Math.max(last + 1, Date.now());
-  const kept: Kept = { ...about, id: drawId(), person: me.peek(), place, file, order: last, goes: false };
-  attached.value = [...attached.value, show(kept)];
+function begin(place: string, about: SentFile, file?: File): StoredFile {
+  lastOrder = Math.max(lastOrder + 1, Date.now());
+  const stored: StoredFile = {
+    ...about,
+    id: generateId(),
+    person: me.peek(),
+    place,
+    file,
+    order: lastOrder,
+    goes: false,
+  };
+  attached.value = [...attached.value, toAttachment(stored)];
   // A file that does not fit in the browser's storage is still uploaded, but does not survive a reload.
-  localStorage.setItem(LEFT, '1');
-  void keepFile(kept).catch(() => undefined);
-  return kept;
+  localStorage.setItem(HAS_FILES_KEY, '1');
+  void storeFile(stored).catch(() => undefined);
+  return stored;
 }
 
 /** Restores the attachments of an earlier visit. */
 export async function restore(person: string): Promise<void> {
   const shown = new Set(attached.peek().map(({ id }) => id));
   const found = (await readFiles(person)).filter(({ id }) => !shown.has(id));
-  if (!found.length && !shown.size) localStorage.removeItem(LEFT);
+  if (!found.length && !shown.size) localStorage.removeItem(HAS_FILES_KEY);
   for (const { id, file } of found) {
-    left.add(id);
+    restored.add(id);
     if (file) files.set(id, file);
   }
-  attached.value = [...found.map(show), ...attached.value];
-  going.value = new Set([...going.value, ...found.filter(({ goes }) => goes).map(({ place }) => place)]);
-  next();
-  for (const place of going.value) void depart(place);
+  attached.value = [...found.map(toAttachment), ...attached.value];
+  autoSending.value = new Set([...autoSending.value, ...found.filter(({ goes }) => goes).map(({ place }) => place)]);
+  startUploads();
+  for (const place of autoSending.value) void sendIfReady(place);
 }
 
-function next(): void {
+function startUploads(): void {
   for (const { id, state } of attached.peek()) {
-    if (underWay.size >= AT_ONCE) return;
-    if (state === 'sending' && !underWay.has(id)) void run(id);
+    if (inFlight.size >= MAX_CONCURRENT) return;
+    if (state === 'sending' && !inFlight.has(id)) void run(id);
   }
 }
 
 async function run(id: string): Promise<void> {
   const stop = new AbortController();
-  underWay.set(id, stop);
+  inFlight.set(id, stop);
   // If another tab is uploading this file, wait for its lock, and then find the upload complete.
-  const alone = (): Promise<void> => upload(id, stop.signal);
+  const task = (): Promise<void> => upload(id, stop.signal);
   try {
-    await (navigator.locks ? navigator.locks.request(`upload ${id}`, { signal: stop.signal }, alone) : alone());
+    await (navigator.locks ? navigator.locks.request(`upload ${id}`, { signal: stop.signal }, task) : task());
   } catch (error) {
     if (!stop.signal.aborted) {
-      const fault = error instanceof Never ? error.fault : { code: 2, reason: '', message: String(error) };
+      const fault = error instanceof PermanentError ? error.fault : { code: 2, reason: '', message: String(error) };
       update(id, { state: 'refused', refused: fault });
       // The user must decide whether to send the message without this file.
-      const place = attached.peek().find(one => one.id === id)?.place;
-      if (place) go(place, false);
+      const place = attached.peek().find(attachment => attachment.id === id)?.place;
+      if (place) setAutoSend(place, false);
     }
   }
-  underWay.delete(id);
-  next();
+  inFlight.delete(id);
+  startUploads();
 }
 
 async function upload(id: string, stop: AbortSignal): Promise<void> {
   const file = files.get(id) as File;
   for (let tries = 0; ; tries++) {
-    const one = attached.peek().find(one => one.id === id);
-    if (!one) return;
+    const attachment = attached.peek().find(attachment => attachment.id === id);
+    if (!attachment) return;
     try {
-      const address = one.upload || (await create(file, stop));
-      if (!one.upload) {
+      const address = attachment.upload || (await create(file, stop));
+      if (!attachment.upload) {
         update(id, { upload: address });
         await changeFile(id, { upload: address }).catch(() => undefined);
       }
-      await goOn(address, file, stop, bytes => {
-        if (bytes > one.sent.peek()) tries = 0;
-        one.sent.value = bytes;
-        if (attached.peek().find(one => one.id === id)?.state === 'waiting') update(id, { state: 'sending' });
+      await resume(address, file, stop, bytes => {
+        if (bytes > attachment.sent.peek()) tries = 0;
+        attachment.sent.value = bytes;
+        if (attached.peek().find(attachment => attachment.id === id)?.state === 'waiting')
+          update(id, { state: 'sending' });
       });
       break;
     } catch (error) {
-      if (stop.aborted || error instanceof Never) throw error;
-      if (error instanceof Gone) update(id, { upload: '' });
+      if (stop.aborted || error instanceof PermanentError) throw error;
+      if (error instanceof UploadGoneError) update(id, { upload: '' });
       update(id, { state: 'waiting' });
-      await pause(Math.min(LONGEST_WAIT_MS, 500 * 2 ** tries), stop);
+      await pause(Math.min(MAX_BACKOFF_MS, 500 * 2 ** tries), stop);
     }
   }
   files.delete(id);
   update(id, { state: 'done' });
   await changeFile(id, { file: undefined }).catch(() => undefined);
-  const place = attached.peek().find(one => one.id === id)?.place;
-  if (place) await depart(place);
+  const place = attached.peek().find(attachment => attachment.id === id)?.place;
+  if (place) await sendIfReady(place);
 }
 
 /** Waits until the delay has passed or the session has reconnected. */
-function pause(most: number, stop: AbortSignal): Promise<void> {
+function pause(delayMs: number, stop: AbortSignal): Promise<void> {
   return new Promise(resolve => {
     let wasDown = link.peek() !== 'up';
     const done = (): void => {
@@ -157,7 +168,7 @@ function pause(most: number, stop: AbortSignal): Promise<void> {
       unwatch();
       resolve();
     };
-    const timer = setTimeout(done, most);
+    const timer = setTimeout(done, delayMs);
     stop.addEventListener('abort', done);
     const unwatch = effect(() => {
       if (link.value !== 'up') wasDown = true;
@@ -168,63 +179,63 @@ function pause(most: number, stop: AbortSignal): Promise<void> {
 
 export function tryAgain(id: string): void {
   update(id, { state: 'sending', upload: '' });
-  next();
+  startUploads();
 }
 
 /** Removes an unsent attachment. */
 export function remove({ id, place, upload, picture }: Attachment): void {
-  underWay.get(id)?.abort();
-  if (upload) end(upload);
+  inFlight.get(id)?.abort();
+  if (upload) cancel(upload);
   forget(id, picture);
   // The remaining files may all be uploaded. If there are none, cancel automatic sending.
-  if (attached.peek().some(one => one.place === place)) void depart(place);
-  else go(place, false);
+  if (attached.peek().some(attachment => attachment.place === place)) void sendIfReady(place);
+  else setAutoSend(place, false);
 }
 
 /** Releases an attachment that was sent or removed. */
 function forget(id: string, picture: string): void {
-  attached.value = attached.value.filter(one => one.id !== id);
+  attached.value = attached.value.filter(attachment => attachment.id !== id);
   files.delete(id);
   URL.revokeObjectURL(picture);
   void dropFile(id).catch(() => undefined);
-  if (!attached.peek().length) localStorage.removeItem(LEFT);
+  if (!attached.peek().length) localStorage.removeItem(HAS_FILES_KEY);
 }
 
 /** Sets whether a draft is sent as soon as its files are uploaded. */
-export function go(place: string, goes: boolean): void {
-  const places = new Set(going.value);
-  if (goes) places.add(place);
+export function setAutoSend(place: string, isOn: boolean): void {
+  const places = new Set(autoSending.value);
+  if (isOn) places.add(place);
   else places.delete(place);
-  going.value = places;
-  for (const { id } of attached.peek().filter(one => one.place === place))
-    void changeFile(id, { goes }).catch(() => undefined);
-  if (goes) void depart(place);
+  autoSending.value = places;
+  for (const { id } of attached.peek().filter(attachment => attachment.place === place))
+    void changeFile(id, { goes: isOn }).catch(() => undefined);
+  if (isOn) void sendIfReady(place);
 }
 
-const departing = new Set<string>();
+const sending = new Set<string>();
 
 /** Sends a place's draft if automatic sending is on and all its files are uploaded. */
-async function depart(place: string): Promise<void> {
-  const here = (): Attachment[] => attached.peek().filter(one => one.place === place);
-  const isReady = draftsRead.peek() > 0 && here().length > 0 && here().every(({ state }) => state === 'done');
-  if (!isReady || !going.peek().has(place) || departing.has(place)) return;
-  departing.add(place);
+async function sendIfReady(place: string): Promise<void> {
+  const here = (): Attachment[] => attached.peek().filter(attachment => attachment.place === place);
+  const isReady = draftsLoaded.peek() > 0 && here().length > 0 && here().every(({ state }) => state === 'done');
+  if (!isReady || !autoSending.peek().has(place) || sending.has(place)) return;
+  sending.add(place);
   await readMembers(place.split('/')[0] ?? '').catch(() => undefined);
   // Another tab may already have sent the restored files.
-  for (const { id, picture } of here()) if (left.has(id) && !(await isFileKept(id))) forget(id, picture);
+  for (const { id, picture } of here()) if (restored.has(id) && !(await isFileStored(id))) forget(id, picture);
   const all = here();
   const sent = all.map(({ name, type, size, upload }) => ({ name, type, size, upload }));
   if (all.length) {
-    await sayIn(place, draftOf(place), sent);
+    await sendDraft(place, draftOf(place), sent);
     for (const { id, picture } of all) forget(id, picture);
   }
-  departing.delete(place);
-  go(place, false);
+  sending.delete(place);
+  setAutoSend(place, false);
 }
 
 // After a reload, a waiting message can be sent once its draft has been loaded.
 effect(() => {
-  if (draftsRead.value) for (const place of untracked(() => going.value)) void depart(place);
+  if (draftsLoaded.value) for (const place of untracked(() => autoSending.value)) void sendIfReady(place);
 });
 
 // Abort all uploads when the user signs out or changes.
@@ -232,7 +243,7 @@ let owner = me.peek();
 effect(() => {
   if (me.value === owner) return;
   owner = me.value;
-  for (const stop of underWay.values()) stop.abort();
+  for (const stop of inFlight.values()) stop.abort();
   attached.value = [];
-  going.value = new Set();
+  autoSending.value = new Set();
 });

@@ -3,8 +3,8 @@ import { ChevronLeft, ChevronRight, Download } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { FileJson } from '../../gen/hansard/v1/event_pb.ts';
-import { sizeOf } from '../../model/size.ts';
-import { tell } from '../room/actions.ts';
+import { formatSize } from '../../model/size.ts';
+import { showError } from '../room/actions.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Loading } from '../ui/states.tsx';
@@ -28,7 +28,7 @@ export function Viewer({
   onClose: () => void;
 }): VNode | null {
   const [address, setAddress] = useState(first);
-  const at = pictures.findIndex(one => one.address === address);
+  const at = pictures.findIndex(located => located.address === address);
   const step = (by: number): void => setAddress(pictures[at + by]?.address ?? address);
   useLayoutEffect(() => {
     // The picture's message has been deleted.
@@ -60,7 +60,7 @@ export function Viewer({
         <FullSize key={address} address={address} name={name} />
       </Stage>
       <footer>
-        <small>{sizeOf(Number(bytes ?? 0))}</small>
+        <small>{formatSize(Number(bytes ?? 0))}</small>
         {pictures.length > 1 && (
           <div class="picture-steps">
             {arrow(-1, t('picture-previous'))}
@@ -68,7 +68,7 @@ export function Viewer({
             {arrow(1, t('picture-next'))}
           </div>
         )}
-        <button type="button" class="button primary" onClick={() => void download(address, name).catch(tell)}>
+        <button type="button" class="button primary" onClick={() => void download(address, name).catch(showError)}>
           <Icon of={Download} size={16} /> {t('save-file')}
         </button>
       </footer>
@@ -85,7 +85,7 @@ function Stage({ onSwipe, children }: { onSwipe: (by: number) => void; children:
     visualViewport?.addEventListener('resize', resized);
     return () => visualViewport?.removeEventListener('resize', resized);
   }, []);
-  const lifted = ({ clientX, pointerType }: PointerEvent): void => {
+  const onPointerUp = ({ clientX, pointerType }: PointerEvent): void => {
     const across = startX.current - clientX;
     if (pointerType === 'touch' && Math.abs(across) > SWIPE_PX) onSwipe(Math.sign(across));
   };
@@ -93,7 +93,7 @@ function Stage({ onSwipe, children }: { onSwipe: (by: number) => void; children:
     <div
       class={isZoomed ? 'picture-stage zoomed' : 'picture-stage'}
       onPointerDown={({ clientX }) => (startX.current = clientX)}
-      onPointerUp={lifted}
+      onPointerUp={onPointerUp}
     >
       {children}
     </div>
@@ -108,7 +108,7 @@ function FullSize({ address, name }: { address: string; name: string }): VNode {
     preview(address).then(
       small => {
         setSource(small);
-        picture(address).then(setSource, tell);
+        picture(address).then(setSource, showError);
       },
       () => setFailed(true),
     );

@@ -8,45 +8,45 @@ import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson, Room } from '../../shared/news.ts';
 import { MAX_KEPT } from '../../shared/provisional.ts';
 import { panel } from '../panel/open.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
-import { go } from '../route.ts';
+import { navigate } from '../route.ts';
 import { office, personOf, provisional, refresh, request, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
-import { nameOf, seen } from '../ui/name.ts';
-import { learnWords, t } from '../words.ts';
-import { placeOf } from './place.ts';
+import { nameOf, stripBidi } from '../ui/name.ts';
+import { loadTranslations, t } from '../words.ts';
+import { officeName } from './place.ts';
 
 export { showWarnings, unreachedWarnings, warnIfRevoked } from './unreached.tsx';
 
-await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
-export function OfficeAlone(): VNode | null {
+export function IsolationBanner(): VNode | null {
   const { site = '', alone } = office.value ?? {};
   if (!alone) return null;
   const [since, until] = [alone.since, alone.until].map(time => dayAndTimeOf(Date.parse(time ?? '') || Date.now()));
   return (
     <p>
       <Icon of={Unplug} size={16} />{' '}
-      {t('office-alone', { office: placeOf(site) || t('this-office'), since: since ?? '', until: until ?? '' })}
+      {t('office-alone', { office: officeName(site) || t('this-office'), since: since ?? '', until: until ?? '' })}
       {provisional.value.length >= MAX_KEPT && ` ${t('provisional-full')}`}
     </p>
   );
 }
 
 /** The banner above the composer in an unreachable room or a branch. */
-export function Reach({ room }: { room: Room }): VNode {
+export function ReachabilityBanner({ room }: { room: Room }): VNode {
   if (!room.asOf) return <Origin id={room.origin} />;
-  const words = { room: titleOf(room), home: placeOf(room.home), kind: room.peer ? 'talk' : 'room' };
+  const args = { room: titleOf(room), home: officeName(room.home), kind: room.peer ? 'talk' : 'room' };
   const mayBranch = !room.postingRestricted && !room.peer && !room.origin && !room.closed && room.asOf > 0;
   return (
     <div class="reach away" role="status">
       <Icon of={Unplug} />
       <p>
-        <strong>{room.home ? t('away-at-home', words) : t('room-away', words)}</strong>{' '}
+        <strong>{room.home ? t('away-at-home', args) : t('room-away', args)}</strong>{' '}
         {room.asOf > 0 && t('room-as-of', { time: dayAndTimeOf(room.asOf) })} {!room.closed && t('away-waits')}
       </p>
-      {mayBranch && <Enter origin={room.id} look="button primary" label={t('talk-on-here')} />}
+      {mayBranch && <BranchButton origin={room.id} className="button primary" label={t('talk-on-here')} />}
     </div>
   );
 }
@@ -66,15 +66,15 @@ function Origin({ id }: { id: string }): VNode {
   );
 }
 
-interface EnterProps {
+interface BranchButtonProps {
   origin: string;
   /** If absent, the branch of the user's office. */
   branch?: string;
-  look: string;
+  className: string;
   label: string;
 }
 
-function Enter({ origin, branch = '', look, label }: EnterProps): VNode {
+function BranchButton({ origin, branch = '', className, label }: BranchButtonProps): VNode {
   const [isBusy, setBusy] = useState(false);
   const enter = async (): Promise<void> => {
     if (isBusy) return;
@@ -82,17 +82,17 @@ function Enter({ origin, branch = '', look, label }: EnterProps): VNode {
     if (!roomOf(branch).peek()) {
       const { room } = await request<{ room: RoomJson }>('RoomService/BranchRoom', { room: origin, branch });
       refresh();
-      return go(`/rooms/${room.id}`);
+      return navigate(`/rooms/${room.id}`);
     }
-    go(`/rooms/${branch}`);
+    navigate(`/rooms/${branch}`);
   };
   const click = (): void =>
     void enter()
-      .catch(tell)
+      .catch(showError)
       .finally(() => setBusy(false));
   return (
     // In a message list, the button is reached with the arrow keys, like all controls in a row.
-    <button type="button" class={look} tabIndex={branch ? -1 : 0} aria-busy={isBusy} onClick={click}>
+    <button type="button" class={className} tabIndex={branch ? -1 : 0} aria-busy={isBusy} onClick={click}>
       {label}
     </button>
   );
@@ -101,16 +101,16 @@ function Enter({ origin, branch = '', look, label }: EnterProps): VNode {
 /** The text of an event that is about a branch, or that the cluster created in a branch. */
 export function BranchEvent({ event }: { event: EventJson }): VNode {
   const { room = '', branch = '', sender = '', person = '' } = event;
-  const words = {
+  const args = {
     kind: event.kind ?? '',
-    name: seen(event.name ?? ''),
+    name: stripBidi(event.name ?? ''),
     who: nameOf(personOf(sender).value),
     whom: nameOf(personOf(person).value),
   };
   return (
     <>
-      {t('branch-event', words)}{' '}
-      {branch && <Enter origin={room} branch={branch} look="link" label={t('open-branch')} />}
+      {t('branch-event', args)}{' '}
+      {branch && <BranchButton origin={room} branch={branch} className="link" label={t('open-branch')} />}
     </>
   );
 }
@@ -122,7 +122,7 @@ export function Restored({ event: { room = '', lostOffice, lostSince = '', time 
   return (
     <span class="restored">
       {lostOffice && lostSince
-        ? t('restored-office', { office: placeOf(lostOffice), since: format(lostSince), until: format(time) })
+        ? t('restored-office', { office: officeName(lostOffice), since: format(lostSince), until: format(time) })
         : t('restored-room')}
       {known?.role === 'ROLE_OWNER' && !known.peer && (
         <>
@@ -140,7 +140,7 @@ export function Restored({ event: { room = '', lostOffice, lostSince = '', time 
 export function Home({ room }: { room: Room }): VNode {
   return (
     <p class="home">
-      <Icon of={Building2} size={16} /> {room.home ? t('at-home', { home: placeOf(room.home) }) : t('no-home')}
+      <Icon of={Building2} size={16} /> {room.home ? t('at-home', { home: officeName(room.home) }) : t('no-home')}
     </p>
   );
 }
@@ -151,7 +151,7 @@ export function HomeChoice(): VNode {
       <input type="checkbox" name="home" value="*" />
       <span>
         {t('no-home')}{' '}
-        <small>{t('no-home-text', { office: placeOf(office.value?.site ?? '') || t('this-office') })}</small>
+        <small>{t('no-home-text', { office: officeName(office.value?.site ?? '') || t('this-office') })}</small>
       </span>
     </label>
   );

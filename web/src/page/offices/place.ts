@@ -1,4 +1,5 @@
-import { seen } from '../ui/name.ts';
+import { stripBidi } from '../ui/name.ts';
 
 /** Capitalises a site, which operators write in lower case. */
-export const placeOf = (site: string): string => seen(site).replace(/(^|[ -])\p{Ll}/gu, first => first.toUpperCase());
+export const officeName = (site: string): string =>
+  stripBidi(site).replace(/(^|[ -])\p{Ll}/gu, first => first.toUpperCase());

@@ -7,7 +7,7 @@ import { Refused } from '../../session/fault.ts';
 import { callOnce } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { t } from '../words.ts';
-import { placeOf } from './place.ts';
+import { officeName } from './place.ts';
 
 /** The server waits 3 s for each office. */
 const TIMEOUT_MS = 6000;
@@ -22,7 +22,7 @@ export function unreachedWarnings(): Promise<string[]> {
   const checked = callOnce<ListUnreachedOfficesResponseJson>('ClusterService/ListUnreachedOffices', {}).then(
     ({ offices = [] }) =>
       offices.map(({ site = '', until }) =>
-        t('unreached-office', { office: placeOf(site), until: until ? dayAndTimeOf(Date.parse(until)) : 'none' }),
+        t('unreached-office', { office: officeName(site), until: until ? dayAndTimeOf(Date.parse(until)) : 'none' }),
       ),
     error => (error instanceof Refused && EARLIER_RELEASE.includes(error.fault.reason) ? [] : unknown),
   );
@@ -44,6 +44,6 @@ export function showWarnings(warnings: string[]): void {
   );
 }
 
-export async function warnIfRevoked(method: string, body: object, answer: object): Promise<void> {
-  if (revokesAccess(method, body, answer)) showWarnings(await unreachedWarnings());
+export async function warnIfRevoked(method: string, body: object, response: object): Promise<void> {
+  if (revokesAccess(method, body, response)) showWarnings(await unreachedWarnings());
 }

@@ -2,28 +2,28 @@
 import type { VNode } from 'preact';
 import type { SetAccountEndResponseJson } from '../../gen/hansard/v1/operator_pb.ts';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
-import { learnPeople, request } from '../session.ts';
+import { cachePeople, request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Form } from '../ui/form-dialog.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { endIn, LastDay } from './last-day.tsx';
+import { expiryIn, LastDay } from './last-day.tsx';
 
-export function EndField({ ends }: { ends?: string | undefined }): VNode {
+export function ExpiryField({ ends }: { ends?: string | undefined }): VNode {
   return <LastDay label={t('account-last-day')} hint={t('account-last-day-text')} ends={ends} />;
 }
 
-export function ChangeEnd({ person, onClose }: { person: PersonJson; onClose: () => void }): VNode {
+export function ChangeExpiry({ person, onClose }: { person: PersonJson; onClose: () => void }): VNode {
   const submit = async (form: FormData): Promise<void> => {
-    const wanted = { person: person.id, ends: endIn(form) };
-    const answer = await request<SetAccountEndResponseJson>('OperatorService/SetAccountEnd', wanted);
-    if (answer.person) learnPeople([answer.person]);
+    const body = { person: person.id, ends: expiryIn(form) };
+    const response = await request<SetAccountEndResponseJson>('OperatorService/SetAccountEnd', body);
+    if (response.person) cachePeople([response.person]);
     onClose();
   };
   return (
     <Dialog title={t('account-end-of', { name: nameOf(person) })} onClose={onClose}>
       <Form submit={submit} onCancel={onClose}>
-        <EndField ends={person.ends} />
+        <ExpiryField ends={person.ends} />
       </Form>
     </Dialog>
   );

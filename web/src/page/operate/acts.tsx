@@ -6,9 +6,9 @@ import type { ActJson, DeedJson } from '../../gen/hansard/v1/account_pb.ts';
 import type { GetClusterStatusResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import { lastContact } from '../../model/offices.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import { acts, readActs } from '../acts.ts';
-import { placeOf as officeName } from '../offices/place.ts';
-import { tell } from '../room/actions.ts';
+import { approvalRequests, loadApprovalRequests } from '../acts.ts';
+import { officeName } from '../offices/place.ts';
+import { showError } from '../room/actions.ts';
 import { hasRecord, isOfficer, isOperator } from '../server.ts';
 import { callOnce, me, personOf, request } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -19,13 +19,13 @@ const HOUR_S = 3_600;
 const DAY_S = 86_400;
 
 /** If `only` is set, shows only requests of that kind. */
-export function Acts({ only }: { only?: keyof DeedJson }): VNode | null {
-  const shown = acts.value.filter(({ what }) => !only || what?.[only]);
+export function ApprovalRequests({ only }: { only?: keyof DeedJson }): VNode | null {
+  const shown = approvalRequests.value.filter(({ what }) => !only || what?.[only]);
   if (!shown.length) return null;
   return (
     <ul class="acts">
-      {shown.map(act => (
-        <ActLine key={act.id} act={act} />
+      {shown.map(approval => (
+        <ApprovalLine key={approval.id} approval={approval} />
       ))}
     </ul>
   );
@@ -34,34 +34,39 @@ export function Acts({ only }: { only?: keyof DeedJson }): VNode | null {
 /** Describes the change that an approval request asks for. */
 function textOf({ what = {}, askedBy = '', setOffice, rescue }: ActJson): string {
   const name = (id = ''): string => nameOf(personOf(id).value);
-  const who = name(askedBy);
+  const requester = name(askedBy);
   const { setOperator, setOfficer, giveScope, liftHold, keepLess, putUpBook, resetPassword, endTokens } = what;
   if (setOperator) {
     return t('act-set-operator', {
-      who,
+      who: requester,
       whom: name(setOperator.person),
       operator: setOperator.operator ? 'yes' : 'no',
     });
   }
   if (setOfficer) {
-    return t('act-set-officer', { who, whom: name(setOfficer.person), officer: setOfficer.officer ? 'yes' : 'no' });
+    return t('act-set-officer', {
+      who: requester,
+      whom: name(setOfficer.person),
+      officer: setOfficer.officer ? 'yes' : 'no',
+    });
   }
-  if (putUpBook) return t('act-put-up-book', { who, version: putUpBook.version ?? '' });
-  if (resetPassword) return t('act-reset-password', { who, whom: name(resetPassword) });
-  if (endTokens) return t('act-end-tokens', { who, whom: name(endTokens) });
-  if (what.lockOut) return t('act-lock-out', { who, whom: name(what.lockOut) });
-  if (what.changeSignIns) return t('act-change-sign-ins', { who });
-  if (giveScope) return t('act-give-scope', { who });
-  if (liftHold) return t('act-lift-hold', { who });
-  if (keepLess) return t('act-keep-less', { who, days: Math.round(Number.parseFloat(keepLess.keep ?? '0') / DAY_S) });
-  if (what.keepAtLeast) return t('act-keep-at-least', { who });
-  if (what.eraseEarly) return t('act-erase-early', { who });
-  if (what.believeTime) return t('act-believe-time', { who });
-  if (rescue) return t('act-rescue', { who, site: rescue.office ?? '', gone: rescue.gone ? 'yes' : 'no' });
+  if (putUpBook) return t('act-put-up-book', { who: requester, version: putUpBook.version ?? '' });
+  if (resetPassword) return t('act-reset-password', { who: requester, whom: name(resetPassword) });
+  if (endTokens) return t('act-end-tokens', { who: requester, whom: name(endTokens) });
+  if (what.lockOut) return t('act-lock-out', { who: requester, whom: name(what.lockOut) });
+  if (what.changeSignIns) return t('act-change-sign-ins', { who: requester });
+  if (giveScope) return t('act-give-scope', { who: requester });
+  if (liftHold) return t('act-lift-hold', { who: requester });
+  if (keepLess)
+    return t('act-keep-less', { who: requester, days: Math.round(Number.parseFloat(keepLess.keep ?? '0') / DAY_S) });
+  if (what.keepAtLeast) return t('act-keep-at-least', { who: requester });
+  if (what.eraseEarly) return t('act-erase-early', { who: requester });
+  if (what.believeTime) return t('act-believe-time', { who: requester });
+  if (rescue) return t('act-rescue', { who: requester, site: rescue.office ?? '', gone: rescue.gone ? 'yes' : 'no' });
   if (setOffice) {
     const hours = (span = '0s'): number => Number.parseFloat(span) / HOUR_S;
     return t('act-set-office', {
-      who,
+      who: requester,
       site: setOffice.site ?? '',
       shards: setOffice.shards ?? 0,
       voters: setOffice.form === 'HOME_FORM_INSIDE' ? 3 : 2,
@@ -71,11 +76,11 @@ function textOf({ what = {}, askedBy = '', setOffice, rescue }: ActJson): string
       copies: setOffice.noCopies ? 'no' : 'yes',
     });
   }
-  return t('act-other', { who });
+  return t('act-other', { who: requester });
 }
 
 /** Returns the path of the page with the request's details, or an empty string if the user may not open it. */
-function placeOf(what: DeedJson = {}): string {
+function detailsPath(what: DeedJson = {}): string {
   if (what.putUpBook) return isOperator.value ? `/rules?version=${what.putUpBook.version}` : '';
   if (!hasRecord.value) return '';
   if (what.giveScope) return '/record/cases';
@@ -100,30 +105,31 @@ function FailoverLoss({ site }: { site: string }): VNode {
   );
 }
 
-function ActLine({ act }: { act: ActJson }): VNode {
-  const { id, what, askedBy = '', aloneAt } = act;
-  const place = placeOf(what);
+function ApprovalLine({ approval }: { approval: ActJson }): VNode {
+  const { id, what, askedBy = '', aloneAt } = approval;
+  const path = detailsPath(what);
   const isOwn = askedBy === me.value;
-  const answer = (method: string): void => void request(`AccountService/${method}`, { id }).then(readActs, tell);
+  const decide = (method: string): void =>
+    void request(`AccountService/${method}`, { id }).then(loadApprovalRequests, showError);
   return (
     <li>
       <Icon of={Scale} size={20} />
       <div>
         <p>
-          {textOf(act)} {place && <a href={place}>{t('act-look')}</a>}
+          {textOf(approval)} {path && <a href={path}>{t('act-look')}</a>}
         </p>
-        {act.rescue && <FailoverLoss site={act.rescue.office ?? ''} />}
-        {act.strict !== undefined && <p>{t(act.strict ? 'strict-on' : 'strict-off')}</p>}
+        {approval.rescue && <FailoverLoss site={approval.rescue.office ?? ''} />}
+        {approval.strict !== undefined && <p>{t(approval.strict ? 'strict-on' : 'strict-off')}</p>}
         <small>{aloneAt ? t('act-alone', { time: dayAndTimeOf(Date.parse(aloneAt)) }) : t('act-waits')}</small>
       </div>
       {(isOperator.value || isOfficer.value) && (
         <div class="buttons">
           {!isOwn && (
-            <button type="button" class="button primary" onClick={() => answer('ConfirmAct')}>
+            <button type="button" class="button primary" onClick={() => decide('ConfirmAct')}>
               {t('act-yes')}
             </button>
           )}
-          <button type="button" class="button" onClick={() => answer('RefuseAct')}>
+          <button type="button" class="button" onClick={() => decide('RefuseAct')}>
             {t(isOwn ? 'act-take-back' : 'act-no')}
           </button>
         </div>

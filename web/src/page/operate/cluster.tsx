@@ -3,7 +3,7 @@ import { CircleAlert, CircleCheck } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GetClusterStatusResponseJson, NodeJson } from '../../gen/hansard/v1/cluster_pb.ts';
-import { sizeOf } from '../../model/size.ts';
+import { formatSize } from '../../model/size.ts';
 import { Busiest } from '../busiest/busiest.tsx';
 import { isOperator } from '../server.ts';
 import { call } from '../session.ts';
@@ -12,10 +12,10 @@ import { Page } from '../ui/page.tsx';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { Storage } from './storage.tsx';
-import { otherWorries } from './waiting.ts';
-import { nodesOf, type Worry, worriesOf } from './worries.ts';
+import { serviceProblems } from './waiting.ts';
+import { nodesOf, type Problem, problemsOf } from './worries.ts';
 
-const EVERY_MS = 3000;
+const POLL_MS = 3000;
 
 export function Cluster(): VNode {
   const [status, setStatus] = useState<GetClusterStatusResponseJson>();
@@ -27,7 +27,7 @@ export function Cluster(): VNode {
       await call<GetClusterStatusResponseJson>('ClusterService/GetClusterStatus', {}).then(setStatus, stop);
       isLoading = false;
     };
-    const timer = setInterval(() => document.hidden || load(), EVERY_MS);
+    const timer = setInterval(() => document.hidden || load(), POLL_MS);
     const stop = (): void => clearInterval(timer);
     void load();
     return stop;
@@ -35,10 +35,10 @@ export function Cluster(): VNode {
   if (!status) return <Page title={t('cluster')}>{<Loading />}</Page>;
   const nodes = nodesOf(status);
   const sites = [...Map.groupBy(nodes, ({ site = '' }) => site)].sort(([a], [b]) => a.localeCompare(b));
-  const worries = [...worriesOf(status), ...otherWorries.value];
+  const problems = [...problemsOf(status), ...serviceProblems.value];
   return (
     <Page title={t('cluster')}>
-      <Health worries={worries}>
+      <Health problems={problems}>
         <p>{t('well-text', { nodes: nodes.length, shards: status.shards?.length ?? 0 })}</p>
       </Health>
       <div class="sites">
@@ -71,16 +71,16 @@ export function Cluster(): VNode {
 }
 
 /** Shows that the cluster is healthy, or lists its problems. */
-export function Health({ worries, children }: { worries: readonly Worry[]; children?: ComponentChildren }): VNode {
+export function Health({ problems, children }: { problems: readonly Problem[]; children?: ComponentChildren }): VNode {
   return (
-    <section class={worries.length ? 'health bad' : 'health'}>
-      <Icon of={worries.length ? CircleAlert : CircleCheck} size={24} />
+    <section class={problems.length ? 'health bad' : 'health'}>
+      <Icon of={problems.length ? CircleAlert : CircleCheck} size={24} />
       <div>
-        <h2>{worries.length ? t('worries', { worries: worries.length }) : t('all-well')}</h2>
-        {worries.length > 0 ? (
+        <h2>{problems.length ? t('worries', { worries: problems.length }) : t('all-well')}</h2>
+        {problems.length > 0 ? (
           <ul>
-            {worries.map(([word, names]) => (
-              <li key={word + Object.values(names ?? {})}>{t(word, names)}</li>
+            {problems.map(([messageId, args]) => (
+              <li key={messageId + Object.values(args ?? {})}>{t(messageId, args)}</li>
             ))}
           </ul>
         ) : (
@@ -105,7 +105,7 @@ function NodeCard({ node }: { node: NodeJson }): VNode {
         {node.diskFree && (
           <>
             <dt>{t('disk')}</dt>
-            <dd>{t('disk-free', { size: sizeOf(Number(node.diskFree)) })}</dd>
+            <dd>{t('disk-free', { size: formatSize(Number(node.diskFree)) })}</dd>
           </>
         )}
         <dt>{t('release')}</dt>

@@ -16,37 +16,37 @@ import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
 /** The abuse started before the spam throttle blocked it, so look back this far. */
-const BEFORE_MS = 3_600_000;
+const LOOKBACK_MS = 3_600_000;
 
 interface Props {
   stopped: StoppedSendingJson;
   onClose: () => void;
 }
 
-export function CutOff({ stopped: { person = '', since: stopped = '' }, onClose }: Props): VNode {
+export function SuspendDialog({ stopped: { person = '', since: stopped = '' }, onClose }: Props): VNode {
   const [reason, setReason] = useState('');
-  const [isCut, setCut] = useState(false);
+  const [isSuspended, setSuspended] = useState(false);
   const [fault, setFault] = useState('');
   const name = nameOf(personOf(person).value);
-  const since = new Date(Date.parse(stopped) - BEFORE_MS).toISOString();
-  const cut = async (event: SubmitEvent): Promise<void> => {
+  const since = new Date(Date.parse(stopped) - LOOKBACK_MS).toISOString();
+  const suspend = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
-    const why = String(new FormData(event.currentTarget as HTMLFormElement).get('reason')).trim();
-    setReason(why);
+    const typedReason = String(new FormData(event.currentTarget as HTMLFormElement).get('reason')).trim();
+    setReason(typedReason);
     setFault('');
     try {
-      await request('OperatorService/CutPerson', { person, reason: why });
-      setCut(true);
+      await request('OperatorService/CutPerson', { person, reason: typedReason });
+      setSuspended(true);
     } catch (error) {
       setFault(messageOf(error));
     }
   };
   return (
     <Dialog title={t('cut-off-person', { name })} onClose={onClose}>
-      {isCut ? (
+      {isSuspended ? (
         <Sent person={person} since={since} reason={reason} onClose={onClose} />
       ) : (
-        <form class="fields" onSubmit={event => void cut(event)}>
+        <form class="fields" onSubmit={event => void suspend(event)}>
           <p>{t('cut-off-text')}</p>
           <label>
             {t('cut-off-why')}
@@ -74,13 +74,17 @@ export function CutOff({ stopped: { person = '', since: stopped = '' }, onClose 
 type Page = (ListSentResponseJson | RedactSentResponseJson) & { rooms?: SentInRoomJson[] };
 
 /** Fetches all pages of a user's sent messages, and reports the accumulated result after each page. */
-async function through(method: string, body: object, tell: (rooms: SentInRoomJson[]) => void): Promise<void> {
+async function fetchAllPages(
+  method: string,
+  body: object,
+  onProgress: (rooms: SentInRoomJson[]) => void,
+): Promise<void> {
   const rooms: SentInRoomJson[] = [];
   let pageToken = '';
   do {
     const page: Page = await call<Page>(`OperatorService/${method}`, { ...body, pageToken });
     rooms.push(...(page.rooms ?? []));
-    tell([...rooms]);
+    onProgress([...rooms]);
     pageToken = page.nextPageToken ?? '';
   } while (pageToken);
 }
@@ -105,7 +109,7 @@ function Sent({
   const [fault, setFault] = useState('');
   const failed = (error: unknown): void => setFault(messageOf(error));
   useEffect(() => {
-    through('ListSent', { person, since }, setSent).then(() => setRead(true), failed);
+    fetchAllPages('ListSent', { person, since }, setSent).then(() => setRead(true), failed);
   }, [person, since]);
   if (!sent && !fault) return <Loading />;
   const all = messagesIn(sent ?? []);
@@ -133,7 +137,7 @@ function Sent({
             onClick={() => {
               setFault('');
               setRedacted([]);
-              through('RedactSent', { person, since, reason }, setRedacted).catch(failed);
+              fetchAllPages('RedactSent', { person, since, reason }, setRedacted).catch(failed);
             }}
           >
             {t('cut-off-redact')}

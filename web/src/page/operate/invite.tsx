@@ -1,25 +1,25 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ZoneJson } from '../../gen/hansard/v1/person_pb.ts';
-import { drawId } from '../../shared/id.ts';
-import { readActs } from '../acts.ts';
-import { prefer, preferences } from '../preferences.ts';
+import { generateId } from '../../shared/id.ts';
+import { loadApprovalRequests } from '../acts.ts';
+import { preferences, setPreferences } from '../preferences.ts';
 import { messageOf } from '../room/open-room.ts';
-import { drawSecret } from '../secret.ts';
+import { generateSecret } from '../secret.ts';
 import { call, request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { OnceShown } from '../ui/once-shown.tsx';
 import { t } from '../words.ts';
-import { EndField } from './account-end.tsx';
-import { endIn } from './last-day.tsx';
+import { ExpiryField } from './account-end.tsx';
+import { expiryIn } from './last-day.tsx';
 import { ZoneFields } from './zone.tsx';
 
 /** Creates an invitation link for a new account. */
-export function Invite({ usualZone }: { usualZone: ZoneJson }): VNode {
+export function Invite({ defaultZone }: { defaultZone: ZoneJson }): VNode {
   const [isOpen, setOpen] = useState(false);
   const [link, setLink] = useState('');
   const [fault, setFault] = useState('');
-  const [zone, setZone] = useState(usualZone);
+  const [zone, setZone] = useState(defaultZone);
   const isGuest = zone === 'ZONE_OUTSIDE';
   const close = (): void => {
     setOpen(false);
@@ -27,23 +27,26 @@ export function Invite({ usualZone }: { usualZone: ZoneJson }): VNode {
     setFault('');
   };
   const open = (): void => {
-    setZone(usualZone);
+    setZone(defaultZone);
     setOpen(true);
   };
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const { text, hash } = await drawSecret();
+    const { text, hash } = await generateSecret();
     const [name, email, address = ''] = ['name', 'email', 'address'].map(field => String(form.get(field) ?? '').trim());
     const operator = form.has('operator');
     try {
-      const [invitation, accountEnds] = [{ secretHash: hash, name, email, operator, zone }, endIn(form)];
+      const [invitation, accountEnds] = [{ secretHash: hash, name, email, operator, zone }, expiryIn(form)];
       if (!accountEnds) await request('AccountService/CreateInvitation', invitation);
       else
-        await call('OperatorService/InviteGuest', { invitation: { requestId: drawId(), ...invitation }, accountEnds });
-      if (isGuest) prefer({ guestsAt: address });
+        await call('OperatorService/InviteGuest', {
+          invitation: { requestId: generateId(), ...invitation },
+          accountEnds,
+        });
+      if (isGuest) setPreferences({ guestsAt: address });
       setLink(`${isGuest ? new URL(address).origin : location.origin}/join#${text}`);
-      if (operator) readActs();
+      if (operator) loadApprovalRequests();
     } catch (error) {
       setFault(messageOf(error));
     }
@@ -68,7 +71,7 @@ export function Invite({ usualZone }: { usualZone: ZoneJson }): VNode {
                 <input name="email" type="email" maxlength={256} autocomplete="off" />
               </label>
               <ZoneFields zone={zone} change={setZone} />
-              {isGuest && <EndField />}
+              {isGuest && <ExpiryField />}
               {isGuest ? (
                 <label>
                   {t('guests-at')}

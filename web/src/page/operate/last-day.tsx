@@ -10,7 +10,7 @@ function dayIn(time: number): string {
 }
 
 /** Returns the end of the day in the form's `until` field, or undefined if the field is empty. */
-export function endIn(form: FormData): string | undefined {
+export function expiryIn(form: FormData): string | undefined {
   if (!form.get('until')) return undefined;
   const end = new Date(`${form.get('until')}T00:00`);
   end.setDate(end.getDate() + 1);

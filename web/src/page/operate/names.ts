@@ -2,10 +2,10 @@ import { personOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 
 /** The maximum number of users that are listed by name. */
-export const MOST_NAMES = 5;
+export const MAX_NAMES = 5;
 
 /** Formats the names of the first few users as a list in the current language. */
 export const namesOf = (people: readonly string[] = []): string =>
   new Intl.ListFormat(document.documentElement.lang).format(
-    people.slice(0, MOST_NAMES).map(id => nameOf(personOf(id).value)),
+    people.slice(0, MAX_NAMES).map(id => nameOf(personOf(id).value)),
   );

@@ -2,8 +2,8 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
-import { readEverybody } from '../directory.ts';
-import { tell } from '../room/actions.ts';
+import { loadAllPeople } from '../directory.ts';
+import { showError } from '../room/actions.ts';
 import { personOf, request } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Dialog } from '../ui/dialog.tsx';
@@ -12,20 +12,20 @@ import { PersonPicker } from '../ui/person-picker.tsx';
 import { t } from '../words.ts';
 
 async function readOwnerless(): Promise<PersonJson[]> {
-  const all = await readEverybody();
-  const gone = new Set(all.filter(({ inactive }) => inactive).map(({ id }) => id));
-  return all.filter(({ bot, inactive, owner }) => bot && !inactive && gone.has(owner));
+  const all = await loadAllPeople();
+  const deactivated = new Set(all.filter(({ inactive }) => inactive).map(({ id }) => id));
+  return all.filter(({ bot, inactive, owner }) => bot && !inactive && deactivated.has(owner));
 }
 
 export function Ownerless(): VNode | null {
   const [bots, setBots] = useState<PersonJson[]>([]);
   const [chosen, choose] = useState<PersonJson>();
-  const read = (): void => void readOwnerless().then(setBots, tell);
+  const read = (): void => void readOwnerless().then(setBots, showError);
   useEffect(read, []);
   if (!bots.length) return null;
-  const give = (owner: string): void => {
+  const assignOwner = (owner: string): void => {
     choose(undefined);
-    request('AccountService/SetBotOwner', { bot: chosen?.id, owner }).then(read, tell);
+    request('AccountService/SetBotOwner', { bot: chosen?.id, owner }).then(read, showError);
   };
   return (
     <section>
@@ -46,7 +46,7 @@ export function Ownerless(): VNode | null {
       </ul>
       {chosen && (
         <Dialog title={t('ownerless-whose', { name: nameOf(chosen) })} onClose={() => choose(undefined)}>
-          <PersonPicker onPick={give} />
+          <PersonPicker onPick={assignOwner} />
         </Dialog>
       )}
     </section>

@@ -5,62 +5,63 @@ import type { DeedJson } from '../../gen/hansard/v1/account_pb.ts';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 import { matches } from '../../model/find.ts';
 import { dateOf } from '../../model/time.ts';
-import { readActs } from '../acts.ts';
+import { loadApprovalRequests } from '../acts.ts';
 import { readContacts } from '../contacts/contacts.tsx';
-import { findPeople, readEverybody } from '../directory.ts';
-import { tell } from '../room/actions.ts';
-import { canDraw } from '../secret.ts';
+import { findPeople, loadAllPeople } from '../directory.ts';
+import { showError } from '../room/actions.ts';
+import { canGenerateSecrets } from '../secret.ts';
 import { hasRecord, isOperator, readRoles } from '../server.ts';
-import { learnPeople, me, personOf, question, request } from '../session.ts';
+import { cachePeople, me, personOf, question, request } from '../session.ts';
 import { Avatar, Outsider } from '../ui/avatar.tsx';
 import { nameOf } from '../ui/name.ts';
 import { Page } from '../ui/page.tsx';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { Empty } from '../ui/states.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { ChangeEnd } from './account-end.tsx';
-import { Acts } from './acts.tsx';
+import { ChangeExpiry } from './account-end.tsx';
+import { ApprovalRequests } from './acts.tsx';
 import { Invite } from './invite.tsx';
 import { Ownerless } from './ownerless.tsx';
 import { ChangeZone } from './zone.tsx';
 
-const MOST = 200;
+const MAX_RESULTS = 200;
 
 export function People(): VNode {
   useEffect(readRoles, []);
-  useEffect(readActs, []);
+  useEffect(loadApprovalRequests, []);
   return (
     <Page title={t('people')}>
-      <Acts />
+      <ApprovalRequests />
       {isOperator.value && <Ownerless />}
-      {isOperator.value && <Everybody />}
+      {isOperator.value && <PeopleList />}
     </Page>
   );
 }
 
-function Everybody(): VNode {
-  const [words, setWords] = useState('');
+function PeopleList(): VNode {
+  const [query, setQuery] = useState('');
   const [found, setFound] = useState<PersonJson[]>([]);
   const [onlyGuests, setOnlyGuests] = useState(false);
   const [guests, setGuests] = useState<PersonJson[]>([]);
-  const ends = useEnds(onlyGuests);
+  const ends = useContactExpiries(onlyGuests);
   useEffect(() => {
     // Reload, to include guests who were just invited.
-    if (onlyGuests) readEverybody().then(all => setGuests(all.filter(({ zone }) => zone === 'ZONE_OUTSIDE')), tell);
+    if (onlyGuests)
+      loadAllPeople().then(all => setGuests(all.filter(({ zone }) => zone === 'ZONE_OUTSIDE')), showError);
   }, [onlyGuests]);
   useEffect(() => {
-    let isWanted = true;
-    findPeople(words, MOST).then(people => {
-      if (!isWanted) return;
-      learnPeople(people);
+    let isCurrent = true;
+    findPeople(query, MAX_RESULTS).then(people => {
+      if (!isCurrent) return;
+      cachePeople(people);
       setFound(people);
-    }, tell);
+    }, showError);
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
-  }, [words]);
-  const shown = onlyGuests ? guests.filter(guest => matches(nameOf(guest), words)).slice(0, MOST) : found;
+  }, [query]);
+  const shown = onlyGuests ? guests.filter(guest => matches(nameOf(guest), query)).slice(0, MAX_RESULTS) : found;
   return (
     <>
       <div class="beside">
@@ -68,21 +69,21 @@ function Everybody(): VNode {
           type="search"
           aria-label={t('find-person')}
           placeholder={t('find-person')}
-          value={words}
-          onInput={event => setWords(event.currentTarget.value)}
+          value={query}
+          onInput={event => setQuery(event.currentTarget.value)}
         />
-        {canDraw && <Invite usualZone={onlyGuests ? 'ZONE_OUTSIDE' : 'ZONE_INSIDE'} />}
+        {canGenerateSecrets && <Invite defaultZone={onlyGuests ? 'ZONE_OUTSIDE' : 'ZONE_INSIDE'} />}
       </div>
       <div class="chips">
-        {[false, true].map(one => (
+        {[false, true].map(guestsOnly => (
           <button
-            key={String(one)}
+            key={String(guestsOnly)}
             type="button"
             class="chip"
-            aria-pressed={one === onlyGuests}
-            onClick={() => setOnlyGuests(one)}
+            aria-pressed={guestsOnly === onlyGuests}
+            onClick={() => setOnlyGuests(guestsOnly)}
           >
-            {t(one ? 'only-guests' : 'all-people')}
+            {t(guestsOnly ? 'only-guests' : 'all-people')}
           </button>
         ))}
       </div>
@@ -97,23 +98,23 @@ function Everybody(): VNode {
 }
 
 /** Returns the expiry times of each user's contacts. 0 means that a contact does not expire. */
-function useEnds(isWanted: boolean): ReadonlyMap<string, number[]> | undefined {
+function useContactExpiries(isEnabled: boolean): ReadonlyMap<string, number[]> | undefined {
   const [ends, setEnds] = useState<ReadonlyMap<string, number[]>>();
   useEffect(() => {
-    if (!isWanted) return;
+    if (!isEnabled) return;
     readContacts(true).then(({ contacts }) => {
       const all = contacts.flatMap(({ person = '', other = '', until }) =>
         [person, other].map(id => [id, until ? Date.parse(until) : 0] as const),
       );
       const each = Map.groupBy(all, ([id]) => id);
       setEnds(new Map([...each].map(([id, found]) => [id, found.map(([, end]) => end)])));
-    }, tell);
-  }, [isWanted]);
+    }, showError);
+  }, [isEnabled]);
   return ends;
 }
 
 /** Describes when a guest's last contact expires. */
-function endOf(ends: readonly number[] = []): string {
+function describeExpiry(ends: readonly number[] = []): string {
   if (!ends.length) return t('guest-ends', { end: 'none' });
   return ends.includes(0)
     ? t('guest-ends', { end: 'open' })
@@ -128,28 +129,28 @@ interface LineProps {
 
 function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
   const person = personOf(id).value;
-  const [isMoving, move] = useState(false);
-  const [isEnding, end] = useState(false);
+  const [isMoving, setMoving] = useState(false);
+  const [isEnding, setEnding] = useState(false);
   if (!person) return null;
   const { title, office, email, inactive, operator, recordsOfficer, bot } = person;
-  const lock = (active: boolean): void => {
+  const setActive = (active: boolean): void => {
     request<{ person: PersonJson }>('AccountService/SetPersonActive', { person: id, active }).then(
-      answer => learnPeople([answer.person]),
-      tell,
+      response => cachePeople([response.person]),
+      showError,
     );
   };
-  const askToLock = (): void => {
-    const answer = (yes: boolean): void => {
+  const confirmLockOut = (): void => {
+    const response = (yes: boolean): void => {
       question.value = undefined;
-      if (yes) lock(false);
+      if (yes) setActive(false);
     };
-    question.value = { note: t('lock-out-text', { name: nameOf(person) }), answer };
+    question.value = { note: t('lock-out-text', { name: nameOf(person) }), answer: response };
   };
-  const ask = (what: DeedJson): void => {
+  const requestApproval = (what: DeedJson): void => {
     request('AccountService/AskAct', { what }).then(() => {
-      say(t('act-asked'));
-      readActs();
-    }, tell);
+      showToast(t('act-asked'));
+      loadApprovalRequests();
+    }, showError);
   };
   return (
     <li class={inactive ? 'inactive' : undefined}>
@@ -166,34 +167,36 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
         <small>{[title, office, email].filter(Boolean).join(' · ')}</small>
         {isGuest && (
           <small>
-            {endOf(ends)} {(ends?.length ?? 0) > 0 && <a href="/contacts">{t('contacts')}</a>}
+            {describeExpiry(ends)} {(ends?.length ?? 0) > 0 && <a href="/contacts">{t('contacts')}</a>}
           </small>
         )}
       </div>
       {id !== me.value && (
         <Popup label={t('change-person', { name: nameOf(person) })} button="⋯">
           {close => {
-            const then = (act: () => void) => () => {
+            const then = (action: () => void) => () => {
               close();
-              act();
+              action();
             };
             return (
               <>
                 {!bot && !inactive && (
-                  <MenuItem onClick={then(() => ask({ setOperator: { person: id, operator: !operator } }))}>
+                  <MenuItem onClick={then(() => requestApproval({ setOperator: { person: id, operator: !operator } }))}>
                     {t(operator ? 'take-operator' : 'make-operator')}
                   </MenuItem>
                 )}
                 {!bot && !inactive && hasRecord.value && (
-                  <MenuItem onClick={then(() => ask({ setOfficer: { person: id, officer: !recordsOfficer } }))}>
+                  <MenuItem
+                    onClick={then(() => requestApproval({ setOfficer: { person: id, officer: !recordsOfficer } }))}
+                  >
                     {t(recordsOfficer ? 'take-officer' : 'make-officer')}
                   </MenuItem>
                 )}
-                {!bot && <MenuItem onClick={then(() => move(true))}>{t('change-zone')}</MenuItem>}
+                {!bot && <MenuItem onClick={then(() => setMoving(true))}>{t('change-zone')}</MenuItem>}
                 {!operator && !recordsOfficer && !inactive && (
-                  <MenuItem onClick={then(() => end(true))}>{t('change-account-end')}</MenuItem>
+                  <MenuItem onClick={then(() => setEnding(true))}>{t('change-account-end')}</MenuItem>
                 )}
-                <MenuItem danger={!inactive} onClick={then(() => (inactive ? lock(true) : askToLock()))}>
+                <MenuItem danger={!inactive} onClick={then(() => (inactive ? setActive(true) : confirmLockOut()))}>
                   {t(inactive ? 'let-in' : 'lock-out')}
                 </MenuItem>
               </>
@@ -201,8 +204,8 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
           }}
         </Popup>
       )}
-      {isMoving && <ChangeZone person={person} onClose={() => move(false)} />}
-      {isEnding && <ChangeEnd person={person} onClose={() => end(false)} />}
+      {isMoving && <ChangeZone person={person} onClose={() => setMoving(false)} />}
+      {isEnding && <ChangeExpiry person={person} onClose={() => setEnding(false)} />}
     </li>
   );
 }

@@ -5,27 +5,28 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { StoppedSendingJson } from '../../gen/hansard/v1/operator_pb.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { personOf, request } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { CutOff } from './cut-off.tsx';
+import { SuspendDialog } from './cut-off.tsx';
 import { readStopped, stopped } from './waiting.ts';
 
 export function Stopped(): VNode | null {
   const all = stopped.value;
-  const [cutting, cut] = useState<StoppedSendingJson>();
-  const read = (): void => void readStopped().catch(tell);
-  const release = (person: string): void => void request('OperatorService/ReleaseSending', { person }).then(read, tell);
+  const [suspending, setSuspending] = useState<StoppedSendingJson>();
+  const read = (): void => void readStopped().catch(showError);
+  const release = (person: string): void =>
+    void request('OperatorService/ReleaseSending', { person }).then(read, showError);
   return (
     <>
       {all.length > 0 && (
         <section>
           <h2>{t('stopped')}</h2>
           <ul class="acts stopped">
-            {all.map(one => {
-              const { person = '', host = '', talks = '0', since = '', until = '', leavers } = one;
+            {all.map(item => {
+              const { person = '', host = '', talks = '0', since = '', until = '', leavers } = item;
               return (
                 <li key={person}>
                   <Icon of={ShieldAlert} size={20} />
@@ -50,7 +51,7 @@ export function Stopped(): VNode | null {
                       {t(leavers ? 'leavers-release' : 'stopped-release')}
                     </button>
                     {!leavers && (
-                      <button type="button" class="button danger" onClick={() => cut(one)}>
+                      <button type="button" class="button danger" onClick={() => setSuspending(item)}>
                         {t('cut-off')}
                       </button>
                     )}
@@ -61,11 +62,11 @@ export function Stopped(): VNode | null {
           </ul>
         </section>
       )}
-      {cutting && (
-        <CutOff
-          stopped={cutting}
+      {suspending && (
+        <SuspendDialog
+          stopped={suspending}
           onClose={() => {
-            cut(undefined);
+            setSuspending(undefined);
             read();
           }}
         />

@@ -7,16 +7,16 @@ import type {
   ShardMeasuresJson,
 } from '../../gen/hansard/v1/cluster_pb.ts';
 import { forecast, measuredSeconds, type Plan } from '../../model/forecast.ts';
-import { sizeOf } from '../../model/size.ts';
+import { formatSize } from '../../model/size.ts';
 import { language } from '../../model/time.ts';
 import { messageOf } from '../room/open-room.ts';
-import { mostBytes } from '../server.ts';
+import { maxFileBytes } from '../server.ts';
 import { call, callOnce } from '../session.ts';
 import { t } from '../words.ts';
 
 const DAY_S = 86_400;
 /** Fewer days of measurement are too few to extrapolate to a year. */
-const ENOUGH_DAYS = 7;
+const MIN_DAYS = 7;
 
 const FIELDS = [
   { name: 'years', word: 'storage-years', min: 1, max: 100, step: 1 },
@@ -24,7 +24,7 @@ const FIELDS = [
   { name: 'indexes', word: 'storage-indexes', min: 0, max: 1000, step: 1 },
   { name: 'backups', word: 'storage-backups', min: 0, max: 10_000, step: 1 },
 ] as const;
-const FIRST: Plan = { years: 3, price: 0.08, indexes: 1, backups: 31 };
+const DEFAULT_PLAN: Plan = { years: 3, price: 0.08, indexes: 1, backups: 31 };
 
 interface Measured {
   shards: ShardMeasuresJson[];
@@ -35,7 +35,7 @@ interface Measured {
 
 async function measure(): Promise<Measured> {
   const { shards = [] } = await call<MeasureClusterResponseJson>('ClusterService/MeasureCluster', {});
-  if (!mostBytes.peek()) return { shards };
+  if (!maxFileBytes.peek()) return { shards };
   try {
     const recentSeconds = String(measuredSeconds(shards));
     return {
@@ -80,7 +80,7 @@ export function Storage(): VNode {
 }
 
 function Forecast({ measured: { shards, files, withoutFiles } }: { measured: Measured }): VNode {
-  const [plan, setPlan] = useState(FIRST);
+  const [plan, setPlan] = useState(DEFAULT_PLAN);
   const money = new Intl.NumberFormat(language(), { minimumFractionDigits: 2, maximumFractionDigits: 2 });
   const days = Math.floor(measuredSeconds(shards) / DAY_S);
   return (
@@ -93,7 +93,7 @@ function Forecast({ measured: { shards, files, withoutFiles } }: { measured: Mea
               type="number"
               {...bounds}
               required
-              defaultValue={String(FIRST[name])}
+              defaultValue={String(DEFAULT_PLAN[name])}
               onInput={({ currentTarget: field }) => {
                 if (field.validity.valid) setPlan({ ...plan, [name]: field.valueAsNumber });
               }}
@@ -116,9 +116,9 @@ function Forecast({ measured: { shards, files, withoutFiles } }: { measured: Mea
             {forecast(shards, files, plan).map(({ name, bytes, yearBytes, bytesAfter, cost }) => (
               <tr key={name} class={name === 'all' ? 'sum' : undefined}>
                 <th scope="row">{t('storage-part', { name })}</th>
-                <td>{sizeOf(bytes)}</td>
-                <td>{sizeOf(yearBytes)}</td>
-                <td>{sizeOf(bytesAfter)}</td>
+                <td>{formatSize(bytes)}</td>
+                <td>{formatSize(yearBytes)}</td>
+                <td>{formatSize(bytesAfter)}</td>
                 <td>{money.format(cost)}</td>
               </tr>
             ))}
@@ -127,7 +127,7 @@ function Forecast({ measured: { shards, files, withoutFiles } }: { measured: Mea
       </div>
       {withoutFiles && <p class="warning">{t('storage-without-files', { why: withoutFiles })}</p>}
       <p class="quiet">
-        {t('storage-text', { days })} {days < ENOUGH_DAYS && t('storage-young')}
+        {t('storage-text', { days })} {days < MIN_DAYS && t('storage-young')}
       </p>
     </>
   );

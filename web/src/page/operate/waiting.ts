@@ -6,63 +6,63 @@ import type { ListStoppedResponseJson, StoppedSendingJson } from '../../gen/hans
 import type { SearchMessagesResponseJson } from '../../gen/hansard/v1/search_pb.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import { statesOf } from '../../model/workers.ts';
-import { isPassing, Refused } from '../../session/fault.ts';
+import { isRetryable, Refused } from '../../session/fault.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { SELDOM_MS, whileActive } from '../activity.ts';
-import { acts, contactAsks, readActs, readContactAsks, waiting } from '../acts.ts';
+import { SLOW_POLL_MS, whileActive } from '../activity.ts';
+import { approvalRequests, contactRequests, loadApprovalRequests, loadContactRequests, pendingCount } from '../acts.ts';
 import { route } from '../route.ts';
 import { isOfficer, isOperator } from '../server.ts';
 import { call, callOnce, me } from '../session.ts';
-import { type Worry, worriesOf } from './worries.ts';
+import { type Problem, problemsOf } from './worries.ts';
 
-const EVERY_MS = 60_000;
-const MOST_PAGES = 20;
+const POLL_MS = 60_000;
+const MAX_PAGES = 20;
 /** A search index that lags by more than this is reported as a problem. */
-const BEHIND_MS = 600_000;
+const MAX_INDEX_LAG_MS = 600_000;
 /** A quarantined file counts as pending for only this long. */
-const NEWS_MS = 7 * 86_400_000;
+const PENDING_FILE_MS = 7 * 86_400_000;
 
 export const stopped = signal<StoppedSendingJson[]>([]);
 /** Quarantined files that a records officer may release. */
-export const closedFiles = signal<QuarantinedFileJson[]>([]);
-const cluster = signal<Worry[]>([]);
-const search = signal<Worry[]>([]);
+export const quarantinedFiles = signal<QuarantinedFileJson[]>([]);
+const cluster = signal<Problem[]>([]);
+const search = signal<Problem[]>([]);
 /** The backlog of reviewers and workers. Undefined until loaded. */
 export const backlog = signal<GetBacklogResponseJson | undefined>(undefined);
 export const workers = computed(() => statesOf(backlog.value?.workers ?? [], clusterNow()));
 /** Problems of workers and search. Search is probed directly, because an index may be current and still not respond. */
-export const otherWorries = computed(() => [
+export const serviceProblems = computed(() => [
   ...search.value,
-  ...workers.value.flatMap(({ kind, name, standsSince }): Worry[] =>
-    standsSince && !(kind === 'search' && search.value.length)
-      ? [['worry-worker', { kind, name, time: dayAndTimeOf(standsSince) }]]
+  ...workers.value.flatMap(({ kind, name, stalledSince }): Problem[] =>
+    stalledSince && !(kind === 'search' && search.value.length)
+      ? [['worry-worker', { kind, name, time: dayAndTimeOf(stalledSince) }]]
       : [],
   ),
 ]);
 /** All health problems. */
-export const worries = computed(() => [...cluster.value, ...otherWorries.value]);
+export const problems = computed(() => [...cluster.value, ...serviceProblems.value]);
 
 export async function readStopped(): Promise<void> {
   const all: StoppedSendingJson[] = [];
   let pageToken = '';
-  for (let page = 0; page < MOST_PAGES && (!page || pageToken); page++) {
-    const answer = await call<ListStoppedResponseJson>('OperatorService/ListStopped', { pageToken });
-    all.push(...(answer.stopped ?? []));
-    pageToken = answer.nextPageToken ?? '';
+  for (let page = 0; page < MAX_PAGES && (!page || pageToken); page++) {
+    const response = await call<ListStoppedResponseJson>('OperatorService/ListStopped', { pageToken });
+    all.push(...(response.stopped ?? []));
+    pageToken = response.nextPageToken ?? '';
   }
   stopped.value = all;
 }
 
 async function readFiles(): Promise<void> {
   const { files = [] } = await call<ListQuarantineResponseJson>('AuditService/ListQuarantine', { pageSize: 1000 });
-  const since = clusterNow() - NEWS_MS;
-  closedFiles.value = files.filter(
+  const since = clusterNow() - PENDING_FILE_MS;
+  quarantinedFiles.value = files.filter(
     ({ verdict, judged = '' }) => verdict?.state !== 'FILE_STATE_INFECTED' && Date.parse(judged) > since,
   );
 }
 
 async function readCluster(): Promise<void> {
-  cluster.value = worriesOf(await call<GetClusterStatusResponseJson>('ClusterService/GetClusterStatus', {}));
+  cluster.value = problemsOf(await call<GetClusterStatusResponseJson>('ClusterService/GetClusterStatus', {}));
 }
 
 async function readBacklog(): Promise<void> {
@@ -72,59 +72,60 @@ async function readBacklog(): Promise<void> {
 async function readSearch(): Promise<void> {
   try {
     // A probe that matches no message.
-    const nothing = { pageSize: 1, before: '1970-01-02T00:00:00Z' };
-    const { searchedUntil } = await callOnce<SearchMessagesResponseJson>('SearchService/SearchMessages', nothing);
+    const probe = { pageSize: 1, before: '1970-01-02T00:00:00Z' };
+    const { searchedUntil } = await callOnce<SearchMessagesResponseJson>('SearchService/SearchMessages', probe);
     const until = Date.parse(searchedUntil ?? '');
-    search.value = until < clusterNow() - BEHIND_MS ? [['worry-search-behind', { time: dayAndTimeOf(until) }]] : [];
+    search.value =
+      until < clusterNow() - MAX_INDEX_LAG_MS ? [['worry-search-behind', { time: dayAndTimeOf(until) }]] : [];
   } catch (error) {
     // A cluster without a search index is not reported.
-    search.value = error instanceof Refused && isPassing(error.fault) ? [['worry-search']] : [];
+    search.value = error instanceof Refused && isRetryable(error.fault) ? [['worry-search']] : [];
   }
 }
 
-const quietly = (read: () => Promise<void>): void => void read().catch(() => undefined);
+const ignoringErrors = (read: () => Promise<void>): void => void read().catch(() => undefined);
 
 /** Refreshes the data whose queries are not written to the audit log. */
 export function readHealth(): void {
-  quietly(readCluster);
-  quietly(readBacklog);
-  quietly(readSearch);
+  ignoringErrors(readCluster);
+  ignoringErrors(readBacklog);
+  ignoringErrors(readSearch);
 }
 
 /** The time and result of this browser's last audited poll, shared by all tabs. */
-interface Looked {
+interface AuditedPoll {
   person: string;
   at: number;
   waits: number;
 }
 
 const KEY = 'hansard.looked';
-const nobody: Looked = { person: '', at: 0, waits: 0 };
-const looked = signal(nobody);
+const NO_POLL: AuditedPoll = { person: '', at: 0, waits: 0 };
+const lastPoll = signal(NO_POLL);
 /** Whether this tab has polled itself, and so has the details and not only the count. */
-const hasLooked = signal(false);
+const hasPolled = signal(false);
 
-function lastLook(): Looked {
+function loadLastPoll(): AuditedPoll {
   try {
-    const last = JSON.parse(localStorage.getItem(KEY) ?? '{}') as Looked;
-    return last.person === me.peek() ? last : nobody;
+    const last = JSON.parse(localStorage.getItem(KEY) ?? '{}') as AuditedPoll;
+    return last.person === me.peek() ? last : NO_POLL;
   } catch {
-    return nobody;
+    return NO_POLL;
   }
 }
 
 /** Refreshes the data whose queries are written to the audit log. */
-export async function lookAround(): Promise<void> {
+export async function pollAudited(): Promise<void> {
   // Store the time first, so that other tabs do not poll too.
-  keep({ ...looked.peek(), person: me.peek(), at: Date.now() });
-  await Promise.allSettled([isOperator.peek() && readStopped(), readFiles(), readContactAsks()]);
-  hasLooked.value = true;
+  savePoll({ ...lastPoll.peek(), person: me.peek(), at: Date.now() });
+  await Promise.allSettled([isOperator.peek() && readStopped(), readFiles(), loadContactRequests()]);
+  hasPolled.value = true;
 }
 
-function keep(look: Looked): void {
-  looked.value = look;
+function savePoll(poll: AuditedPoll): void {
+  lastPoll.value = poll;
   try {
-    localStorage.setItem(KEY, JSON.stringify(look));
+    localStorage.setItem(KEY, JSON.stringify(poll));
   } catch {
     // If the disk is full, each tab polls separately.
   }
@@ -134,22 +135,22 @@ function refresh(): void {
   // Other users also load this module, with the contacts page.
   if (!isOfficer.peek()) return;
   readHealth();
-  looked.value = lastLook();
-  if (Date.now() - looked.peek().at > SELDOM_MS) void lookAround();
+  lastPoll.value = loadLastPoll();
+  if (Date.now() - lastPoll.peek().at > SLOW_POLL_MS) void pollAudited();
 }
 
-whileActive(EVERY_MS, refresh);
+whileActive(POLL_MS, refresh);
 // Only a visible dashboard refreshes without input.
 setInterval(() => {
   if (document.hidden || !isOfficer.peek() || !['waits', 'cluster'].includes(route()[0] ?? '')) return;
-  readActs();
+  loadApprovalRequests();
   refresh();
-}, EVERY_MS);
+}, POLL_MS);
 effect(() => {
-  const found = contactAsks.value.length + stopped.value.length + closedFiles.value.length;
-  if (hasLooked.value && found !== looked.peek().waits) keep({ ...looked.peek(), waits: found });
+  const found = contactRequests.value.length + stopped.value.length + quarantinedFiles.value.length;
+  if (hasPolled.value && found !== lastPoll.peek().waits) savePoll({ ...lastPoll.peek(), waits: found });
 });
 effect(() => {
   const held = Number(backlog.value?.held?.messages ?? 0);
-  waiting.value = acts.value.length + worries.value.length + looked.value.waits + held;
+  pendingCount.value = approvalRequests.value.length + problems.value.length + lastPoll.value.waits + held;
 });

@@ -4,11 +4,11 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ReviewBacklogJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import type { CheckPolicyResponseJson, EndingRuleJson, GetPolicyResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
-import { readBook } from '../../model/book.ts';
-import { shortOf } from '../../model/time.ts';
-import { acts, contactAsks, readActs, readContactAsks, waiting } from '../acts.ts';
-import { Ask, changeContact } from '../contacts/ask.tsx';
-import { tell } from '../room/actions.ts';
+import { parsePolicy } from '../../model/book.ts';
+import { shortDateTimeOf } from '../../model/time.ts';
+import { approvalRequests, contactRequests, loadApprovalRequests, loadContactRequests, pendingCount } from '../acts.ts';
+import { ContactRequest, changeContact } from '../contacts/ask.tsx';
+import { showError } from '../room/actions.ts';
 import { isOfficer, isOperator } from '../server.ts';
 import { call, personOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -16,57 +16,59 @@ import { nameOf } from '../ui/name.ts';
 import { Page } from '../ui/page.tsx';
 import { Empty } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { Acts } from './acts.tsx';
+import { ApprovalRequests } from './acts.tsx';
 import { Health } from './cluster.tsx';
 import { Stopped } from './stopped.tsx';
 import { Unreviewed } from './unreviewed.tsx';
-import { backlog, closedFiles, lookAround, readHealth, workers, worries } from './waiting.ts';
-import { missingOf, Workers } from './workers.tsx';
-import type { Worry } from './worries.ts';
+import { backlog, pollAudited, problems, quarantinedFiles, readHealth, workers } from './waiting.ts';
+import { missingWorkers, Workers } from './workers.tsx';
+import type { Problem } from './worries.ts';
 
 /** The maximum number of files listed here. The quarantine page lists all of them. */
-const MOST_FILES = 5;
+const MAX_FILES = 5;
 
-export function Waits(): VNode {
+export function PendingPage(): VNode {
   const unreviewed = useUnreviewed();
   const { held, passed } = backlog.value ?? {};
   const forReviewers = Number(held?.messages ?? 0) + Number(passed?.messages ?? 0) + unreviewed.length;
   // A company may deliberately not run these workers, so they are reported here, but not counted in the sidebar.
-  const missing = backlog.value ? missingOf(workers.value).map((kind): Worry => ['worry-missing', { kind }]) : [];
+  const missing = backlog.value
+    ? missingWorkers(workers.value).map((kind): Problem => ['worry-missing', { kind }])
+    : [];
   useEffect(() => {
-    readActs();
+    loadApprovalRequests();
     readHealth();
-    void lookAround();
+    void pollAudited();
   }, []);
   if (!isOfficer.value) return <Page title={t('waits')}>{<Empty title={t('waits-not-yours')} />}</Page>;
   return (
     <Page title={t('waits')}>
-      <Health worries={[...worries.value, ...missing]} />
-      {!waiting.value && !forReviewers && (
+      <Health problems={[...problems.value, ...missing]} />
+      {!pendingCount.value && !forReviewers && (
         <p class="nothing-waits">
           <Icon of={CircleCheck} size={20} /> {t('nothing-waits')}
         </p>
       )}
       <Stopped />
-      <Part title={t('waits-acts')} count={acts.value.length}>
-        <Acts />
+      <Part title={t('waits-acts')} count={approvalRequests.value.length}>
+        <ApprovalRequests />
       </Part>
-      <Part title={t('waits-contacts')} count={contactAsks.value.length}>
+      <Part title={t('waits-contacts')} count={contactRequests.value.length}>
         <ul class="lines">
-          {contactAsks.value.map(ask => (
-            <Ask key={ask.id} ask={ask} approves change={changeContact(readContactAsks)} />
+          {contactRequests.value.map(ask => (
+            <ContactRequest key={ask.id} ask={ask} approves change={changeContact(loadContactRequests)} />
           ))}
         </ul>
       </Part>
-      <Part title={t('waits-files')} count={closedFiles.value.length}>
+      <Part title={t('waits-files')} count={quarantinedFiles.value.length}>
         <ul class="lines">
-          {closedFiles.value.slice(0, MOST_FILES).map(({ room, seq, file, what, sender = '', sent = '' }) => (
+          {quarantinedFiles.value.slice(0, MAX_FILES).map(({ room, seq, file, what, sender = '', sent = '' }) => (
             <li key={`${room}/${seq}/${file}`}>
               <Icon of={FileQuestionMark} size={20} />
               <div>
                 <strong>{what?.name}</strong>
                 <small>
-                  {nameOf(personOf(sender).value)} · {shortOf(Date.parse(sent))}
+                  {nameOf(personOf(sender).value)} · {shortDateTimeOf(Date.parse(sent))}
                 </small>
               </div>
             </li>
@@ -114,7 +116,7 @@ function Queued({ isHeld, queued = {} }: { isHeld: boolean; queued: ReviewBacklo
         <strong>
           {t(isHeld ? 'waits-held-count' : 'waits-passed-count', { messages: Number(queued.messages ?? 0) })}
         </strong>
-        <small>{t('waits-oldest', { time: shortOf(Date.parse(queued.oldest)) })}</small>
+        <small>{t('waits-oldest', { time: shortDateTimeOf(Date.parse(queued.oldest)) })}</small>
       </div>
     </li>
   );
@@ -125,12 +127,12 @@ function useUnreviewed(): EndingRuleJson[] {
   const [rules, setRules] = useState<EndingRuleJson[]>([]);
   const read = async (): Promise<void> => {
     const { text = '' } = await call<GetPolicyResponseJson>('PolicyService/GetPolicy', {});
-    if (!readBook(text).holding.length) return;
+    if (!parsePolicy(text).holdRules.length) return;
     const { unreviewed = [] } = await call<CheckPolicyResponseJson>('PolicyService/CheckPolicy', { text });
     setRules(unreviewed);
   };
   useEffect(() => {
-    if (isOperator.value) void read().catch(tell);
+    if (isOperator.value) void read().catch(showError);
   }, [isOperator.value]);
   return rules;
 }

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SetPersonZoneResponseJson } from '../../gen/hansard/v1/account_pb.ts';
 import type { PersonJson, ZoneJson } from '../../gen/hansard/v1/person_pb.ts';
-import { learnPeople, request } from '../session.ts';
+import { cachePeople, request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Form } from '../ui/form-dialog.tsx';
 import { nameOf } from '../ui/name.ts';
@@ -20,7 +20,7 @@ interface FieldsProps {
   change?: (zone: ZoneJson) => void;
 }
 
-export function ZoneFields({ zone: now, change }: FieldsProps): VNode {
+export function ZoneFields({ zone: current, change }: FieldsProps): VNode {
   return (
     <fieldset>
       <legend>{t('zone-where')}</legend>
@@ -30,7 +30,7 @@ export function ZoneFields({ zone: now, change }: FieldsProps): VNode {
             type="radio"
             name="zone"
             value={value}
-            defaultChecked={value === now}
+            defaultChecked={value === current}
             onChange={() => change?.(value)}
           />
           <span>
@@ -47,12 +47,12 @@ export function ChangeZone({ person, onClose }: { person: PersonJson; onClose: (
   const name = nameOf(person);
   const submit = async (form: FormData): Promise<void> => {
     const zone = form.get('zone');
-    const answer = await request<SetPersonZoneResponseJson>('AccountService/SetPersonZone', {
+    const response = await request<SetPersonZoneResponseJson>('AccountService/SetPersonZone', {
       person: person.id,
       zone,
     });
-    if (answer.person) learnPeople([answer.person]);
-    if (answer.endedRules?.length || answer.newRules?.length) setDone(answer);
+    if (response.person) cachePeople([response.person]);
+    if (response.endedRules?.length || response.newRules?.length) setDone(response);
     else onClose();
   };
   return (

@@ -3,22 +3,22 @@ import { CornerDownLeft, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { LeftOutJson, OpenGroupTalkResponseJson } from '../../gen/hansard/v1/room_pb.ts';
-import { drawId } from '../../shared/id.ts';
+import { generateId } from '../../shared/id.ts';
 import { openDirect } from '../palette.tsx';
 import { messageOf } from '../room/open-room.ts';
 import { namesOf } from '../room/title.tsx';
-import { go } from '../route.ts';
+import { navigate } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
 import { me, refresh, request } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { PersonPicker } from '../ui/person-picker.tsx';
-import { ownWords, t } from '../words.ts';
+import { t, translateReason } from '../words.ts';
 import { closeDialog } from './open.ts';
 
 /** A group DM has at most seven members. */
-export const MOST_PEERS = 6;
+export const MAX_PEERS = 6;
 
 /** `first` is the other member of a DM to which users are being added. */
 export function NewMessage({ first }: { first: string[] }): VNode {
@@ -27,7 +27,7 @@ export function NewMessage({ first }: { first: string[] }): VNode {
   const [fault, setFault] = useState('');
   const form = useRef<HTMLDivElement>(null);
   // Repeated clicks reuse the request id, so they open only one group DM.
-  const requestId = useMemo(drawId, [people]);
+  const requestId = useMemo(generateId, [people]);
   if (leftOut) return <LeftOut people={leftOut} />;
 
   const begin = async (chosen = people): Promise<void> => {
@@ -43,14 +43,14 @@ export function NewMessage({ first }: { first: string[] }): VNode {
       refresh();
       if (opened.leftOut?.length) setLeftOut(opened.leftOut);
       else closeDialog();
-      go(`/rooms/${opened.room?.id}`);
+      navigate(`/rooms/${opened.room?.id}`);
     } catch (error) {
       setFault(messageOf(error));
     }
   };
   const choose = (chosen: string[]): void => {
-    const isTooMany = chosen.length > MOST_PEERS;
-    setFault(isTooMany ? t('too-many-peers', { most: MOST_PEERS }) : '');
+    const isTooMany = chosen.length > MAX_PEERS;
+    setFault(isTooMany ? t('too-many-peers', { most: MAX_PEERS }) : '');
     if (!isTooMany) setPeople(chosen);
     form.current?.querySelector('input')?.focus();
   };
@@ -70,7 +70,7 @@ export function NewMessage({ first }: { first: string[] }): VNode {
   return (
     <Dialog title={t(first.length ? 'add-people' : 'new-message')} class="new-message" onClose={closeDialog}>
       {hasLevel3.value && (
-        <p class="quiet">{t(first.length ? 'add-to-direct-text' : 'new-message-text', { most: MOST_PEERS })}</p>
+        <p class="quiet">{t(first.length ? 'add-to-direct-text' : 'new-message-text', { most: MAX_PEERS })}</p>
       )}
       {people.length > 0 && (
         <div class="chips">
@@ -90,8 +90,8 @@ export function NewMessage({ first }: { first: string[] }): VNode {
       {/* biome-ignore lint/a11y/noStaticElementInteractions: handles key events of the input inside */}
       <div ref={form} onKeyDown={key}>
         <PersonPicker
-          withReader={hasLevel3.value && !people.length}
-          readerHint={t('notes-to-self')}
+          withSelf={hasLevel3.value && !people.length}
+          selfHint={t('notes-to-self')}
           without={people}
           first={people.length > first.length ? done : undefined}
           onPick={id => (hasLevel3.value && id !== me.value ? choose([...people, id]) : void begin([id]))}
@@ -129,7 +129,7 @@ function LeftOut({ people }: { people: LeftOutJson[] }): VNode {
               <strong>
                 <PersonName id={person} />
               </strong>
-              <small>{t('left-out-why', { reason, other: ownWords(reason) || message })}</small>
+              <small>{t('left-out-why', { reason, other: translateReason(reason) || message })}</small>
             </div>
           </li>
         ))}

@@ -1,7 +1,7 @@
 // Tracks which sidebar dialog is open. The dialogs are loaded on first use.
 import { signal } from '@preact/signals';
-import { moved } from '../../model/sidebar.ts';
-import { prefer, preferences } from '../preferences.ts';
+import { moveRooms } from '../../model/sidebar.ts';
+import { preferences, setPreferences } from '../preferences.ts';
 
 export interface Point {
   x: number;
@@ -26,5 +26,5 @@ export function closeDialog(): void {
 }
 
 export function moveRoom(room: string, section: string): void {
-  prefer(moved(preferences.peek(), [room], section));
+  setPreferences(moveRooms(preferences.peek(), [room], section));
 }

@@ -2,14 +2,14 @@
 import { Bell, BellOff, CheckCheck, LogOut, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { FAVOURITES, hasNews, sectionOf, usualSection } from '../../model/sidebar.ts';
+import { defaultSection, FAVOURITES, isHighlighted, sectionOf } from '../../model/sidebar.ts';
 import type { Room } from '../../shared/news.ts';
 import { notifyOf } from '../notify.ts';
 import { preferences } from '../preferences.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
-import { go, route } from '../route.ts';
-import { canTalk } from '../server.ts';
+import { navigate, route } from '../route.ts';
+import { hasLevel2 } from '../server.ts';
 import { refresh, request, roomOf } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -22,10 +22,10 @@ import { mayAddSection } from './sections.tsx';
 /** The minimum distance between the menu and the window's edges. */
 const MARGIN_PX = 8;
 
-const placesFor = (room: Room): { id: string; name: string }[] => [
+const sectionsFor = (room: Room): { id: string; name: string }[] => [
   { id: FAVOURITES, name: t('favourites') },
   ...preferences.value.sections,
-  { id: usualSection(room), name: t(usualSection(room)) },
+  { id: defaultSection(room), name: t(defaultSection(room)) },
 ];
 
 /** The context menu of a room. It opens at the pointer, except on touch screens, where the finger would hide it. */
@@ -44,7 +44,7 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
     };
   });
   if (!room) return null;
-  const now = sectionOf(room, preferences.value);
+  const current = sectionOf(room, preferences.value);
   const move = (section: string): void => {
     moveRoom(id, section);
     closeDialog();
@@ -54,20 +54,20 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
     );
   };
   const markRead = (): void => {
-    markRoomRead(room).catch(tell);
+    markRoomRead(room).catch(showError);
     closeDialog();
   };
   const isMuted = room.notify === 'ROOM_NOTIFY_NOTHING';
   const toggleMute = (): void => {
     const notify = isMuted ? notifyOf({ ...room, notify: 'ROOM_NOTIFY_UNSPECIFIED' }) : 'ROOM_NOTIFY_NOTHING';
-    request('RoomService/SetRoomNotify', { room: id, notify }).then(refresh, tell);
+    request('RoomService/SetRoomNotify', { room: id, notify }).then(refresh, showError);
     closeDialog();
   };
   const leave = (): void => {
     request('RoomService/LeaveRoom', { room: id }).then(() => {
       refresh();
-      if (route()[1] === id) go('/');
-    }, tell);
+      if (route()[1] === id) navigate('/');
+    }, showError);
     closeDialog();
   };
   return (
@@ -84,14 +84,14 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
         onKeyDown={event => focusNext(event, event.currentTarget, 'button')}
       >
         <small aria-hidden="true">{t('sidebar-section')}</small>
-        {placesFor(room).map(({ id, name }) => (
+        {sectionsFor(room).map(({ id, name }) => (
           <button
             key={id}
             type="button"
             class="item"
             role="menuitemradio"
-            aria-checked={id === now}
-            autofocus={id === now}
+            aria-checked={id === current}
+            autofocus={id === current}
             onClick={() => move(id)}
           >
             <span class="name">{name}</span>
@@ -103,12 +103,12 @@ export function RoomDialog({ id, at }: { id: string; at: Point }): VNode | null 
             <Icon of={Plus} size={16} /> {t('new-section')}
           </button>
         )}
-        {hasNews(room) && (
+        {isHighlighted(room) && (
           <button type="button" class="item" role="menuitem" onClick={markRead}>
             <Icon of={CheckCheck} size={16} /> {t('mark-room-read')}
           </button>
         )}
-        {canTalk.value && (
+        {hasLevel2.value && (
           <button type="button" class="item" role="menuitem" onClick={toggleMute}>
             <Icon of={isMuted ? Bell : BellOff} size={16} /> {t(isMuted ? 'unmute-room' : 'mute-room')}
           </button>
@@ -133,7 +133,7 @@ export function SectionChoice({ room }: { room: Room }): VNode {
         value={sectionOf(room, preferences.value)}
         onChange={event => moveRoom(room.id, event.currentTarget.value)}
       >
-        {placesFor(room).map(({ id, name }) => (
+        {sectionsFor(room).map(({ id, name }) => (
           <option key={id} value={id}>
             {name}
           </option>

@@ -3,11 +3,11 @@ import { ArrowDown, ArrowUp, Pencil, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';
-import { FAVOURITES, moved, type Section, sectionOf } from '../../model/sidebar.ts';
-import { drawId } from '../../shared/id.ts';
+import { FAVOURITES, moveRooms, type Section, sectionOf } from '../../model/sidebar.ts';
+import { generateId } from '../../shared/id.ts';
 import type { Room } from '../../shared/news.ts';
-import { prefer, preferences } from '../preferences.ts';
-import { tell } from '../room/actions.ts';
+import { preferences, setPreferences } from '../preferences.ts';
+import { showError } from '../room/actions.ts';
 import { RoomIcon, roomsByTitle, titleOf } from '../room/title.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Form } from '../ui/form-dialog.tsx';
@@ -18,21 +18,21 @@ import { t } from '../words.ts';
 import { closeDialog, organise } from './open.ts';
 
 /** These limits leave space for a few hundred rooms in the account's settings. */
-const MOST_SECTIONS = 20;
-const LONGEST_NAME = 40;
+const MAX_SECTIONS = 20;
+const MAX_NAME_LENGTH = 40;
 
-export const mayAddSection = (): boolean => preferences.value.sections.length < MOST_SECTIONS;
+export const mayAddSection = (): boolean => preferences.value.sections.length < MAX_SECTIONS;
 
 export function SidebarDialog(): VNode {
   const { sections, unreadFirst } = preferences.value;
   const shift = (section: Section, to: number): void =>
-    prefer({ sections: sections.filter(other => other !== section).toSpliced(Math.max(0, to), 0, section) });
+    setPreferences({ sections: sections.filter(other => other !== section).toSpliced(Math.max(0, to), 0, section) });
   const readAll = (): void => {
     closeDialog();
-    markAllRead().catch(tell);
+    markAllRead().catch(showError);
   };
-  const button = (label: string, icon: typeof Pencil, act: () => void, isOff = false): VNode => (
-    <button type="button" class="icon-button" aria-label={label} title={label} aria-disabled={isOff} onClick={act}>
+  const button = (label: string, icon: typeof Pencil, action: () => void, isOff = false): VNode => (
+    <button type="button" class="icon-button" aria-label={label} title={label} aria-disabled={isOff} onClick={action}>
       <Icon of={icon} size={16} />
     </button>
   );
@@ -44,7 +44,7 @@ export function SidebarDialog(): VNode {
             type="checkbox"
             checked={unreadFirst}
             autofocus
-            onChange={() => prefer({ unreadFirst: !unreadFirst })}
+            onChange={() => setPreferences({ unreadFirst: !unreadFirst })}
           />
           <span>
             {t('unread-first')} <small>{t('unread-first-text')}</small>
@@ -57,7 +57,7 @@ export function SidebarDialog(): VNode {
         </p>
         <section>
           <h3>{t('your-sections')}</h3>
-          <small>{t('your-sections-text', { most: MOST_SECTIONS })}</small>
+          <small>{t('your-sections-text', { most: MAX_SECTIONS })}</small>
           <ul class="lines own-sections">
             {sections.map((section, at) => {
               const { id, name } = section;
@@ -89,7 +89,7 @@ export function SidebarDialog(): VNode {
 
 export function SectionDialog({ id: known, room }: { id: string | undefined; room: string | undefined }): VNode {
   const layout = preferences.value;
-  const [id] = useState(() => known ?? drawId().slice(-6));
+  const [id] = useState(() => known ?? generateId().slice(-6));
   const section = layout.sections.find(other => other.id === id);
   const [before] = useState(() =>
     roomsByTitle.value.filter(room => sectionOf(room, layout) === id).map(({ id }) => id),
@@ -101,12 +101,12 @@ export function SectionDialog({ id: known, room }: { id: string | undefined; roo
     const sections = section
       ? layout.sections.map(other => (other === section ? named : other))
       : [...layout.sections, named];
-    const emptied = moved({ ...layout, sections }, before, '');
-    prefer(moved({ ...layout, ...emptied }, chosen, id));
+    const emptied = moveRooms({ ...layout, sections }, before, '');
+    setPreferences(moveRooms({ ...layout, ...emptied }, chosen, id));
     closeDialog();
   };
   const remove = (): void => {
-    prefer({
+    setPreferences({
       sections: layout.sections.filter(other => other !== section),
       folded: layout.folded.filter(other => other !== id),
     });
@@ -126,7 +126,7 @@ export function SectionDialog({ id: known, room }: { id: string | undefined; roo
             onInput={event => setName(event.currentTarget.value)}
             required
             pattern=".*\S.*"
-            maxlength={LONGEST_NAME}
+            maxlength={MAX_NAME_LENGTH}
             autocomplete="off"
             autofocus
           />
@@ -147,14 +147,14 @@ export function SectionDialog({ id: known, room }: { id: string | undefined; roo
 
 /** A filterable list of checkboxes for choosing many rooms at once. The list is a single tab stop. */
 function RoomChecks({ chosen, onChange }: { chosen: string[]; onChange: (rooms: string[]) => void }): VNode {
-  const [words, setWords] = useState('');
+  const [query, setQuery] = useState('');
   const [first] = useState(new Set(chosen));
   const found = roomsByTitle.value
-    .filter(room => !room.archived && matches(titleOf(room), words))
+    .filter(room => !room.archived && matches(titleOf(room), query))
     .sort((a, b) => Number(first.has(b.id)) - Number(first.has(a.id)));
   const set = (ids: string[], isIn: boolean): void =>
     onChange([...chosen.filter(id => !ids.includes(id)), ...(isIn ? ids : [])]);
-  const placeOf = (room: Room): string | undefined => {
+  const sectionNameOf = (room: Room): string | undefined => {
     const place = sectionOf(room, preferences.value);
     return place === FAVOURITES ? t(place) : preferences.value.sections.find(({ id }) => id === place)?.name;
   };
@@ -165,12 +165,12 @@ function RoomChecks({ chosen, onChange }: { chosen: string[]; onChange: (rooms: 
         type="search"
         aria-label={t('find-room')}
         placeholder={t('find-room')}
-        value={words}
-        onInput={event => setWords(event.currentTarget.value)}
+        value={query}
+        onInput={event => setQuery(event.currentTarget.value)}
         onKeyDown={event => event.key === 'Enter' && event.preventDefault()}
       />
       <div>
-        {words && found.length > 1 && (
+        {query && found.length > 1 && (
           <button
             type="button"
             class="link"
@@ -196,7 +196,7 @@ function RoomChecks({ chosen, onChange }: { chosen: string[]; onChange: (rooms: 
                   onChange={event => set([room.id], event.currentTarget.checked)}
                 />
                 <RoomIcon room={room} size={16} /> <span class="name">{titleOf(room)}</span>
-                {!first.has(room.id) && <small>{placeOf(room)}</small>}
+                {!first.has(room.id) && <small>{sectionNameOf(room)}</small>}
               </label>
             </li>
           ))}

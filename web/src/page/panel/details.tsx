@@ -7,17 +7,17 @@ import type { ListMembersResponseJson, MemberJson, RoomNotifyJson } from '../../
 import { isNotes, mayInvite, type Room } from '../../shared/news.ts';
 import { notifyOf } from '../notify.ts';
 import { Home } from '../offices/lazy.ts';
-import { MOST_PEERS } from '../organise/new-message.tsx';
+import { MAX_PEERS } from '../organise/new-message.tsx';
 import { organise } from '../organise/open.ts';
 import { SectionChoice } from '../organise/place.tsx';
-import { tell } from '../room/actions.ts';
-import { go } from '../route.ts';
-import { canTalk, hasLevel3 } from '../server.ts';
+import { showError } from '../room/actions.ts';
+import { navigate } from '../route.ts';
+import { hasLevel2, hasLevel3 } from '../server.ts';
 import { call, me, office, personOf, refresh, request, roomOf } from '../session.ts';
 import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { nameOf, whatOf } from '../ui/name.ts';
+import { detailsOf, nameOf } from '../ui/name.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { Line } from '../ui/text.tsx';
 import { t } from '../words.ts';
@@ -36,7 +36,7 @@ export function Details({ id }: { id: string }): VNode | null {
   const [isFew] = useState((room?.members ?? 0) <= FEW_MEMBERS);
   if (!room) return null;
   const isOwner = room.role === 'ROLE_OWNER' && !room.closed && !room.peer;
-  const isFull = (room.peers?.length ?? 0) >= MOST_PEERS;
+  const isFull = (room.peers?.length ?? 0) >= MAX_PEERS;
   const mayAdd = mayInvite(room) && !room.peer && !isFull;
   const people = (
     <section>
@@ -67,7 +67,7 @@ export function Details({ id }: { id: string }): VNode | null {
           <Icon of={Files} size={16} /> {t('files-here')}
         </button>
       )}
-      {canTalk.value && !isNotes(room) && <Notify id={id} />}
+      {hasLevel2.value && !isNotes(room) && <Notify id={id} />}
       {!room.archived && <SectionChoice room={room} />}
       {hasLevel3.value && <RoomChanges room={room} />}
       {!isFew && people}
@@ -89,7 +89,7 @@ function Leave({ room }: { room: Room }): VNode {
   const leave = () => request('RoomService/LeaveRoom', { room: room.id });
   const goHome = (): void => {
     refresh();
-    go('/');
+    navigate('/');
   };
   return room.peers ? (
     <div>
@@ -98,7 +98,7 @@ function Leave({ room }: { room: Room }): VNode {
       </FormDialog>
     </div>
   ) : (
-    <button type="button" class="button leave" onClick={() => void leave().then(goHome, tell)}>
+    <button type="button" class="button leave" onClick={() => void leave().then(goHome, showError)}>
       <Icon of={LogOut} size={16} /> {t('leave')}
     </button>
   );
@@ -115,7 +115,10 @@ function Notify({ id }: { id: string }): VNode {
       <select
         value={chosen}
         onChange={event => {
-          request('RoomService/SetRoomNotify', { room: id, notify: event.currentTarget.value }).then(refresh, tell);
+          request('RoomService/SetRoomNotify', { room: id, notify: event.currentTarget.value }).then(
+            refresh,
+            showError,
+          );
         }}
       >
         {NOTIFY.map(notify => (
@@ -136,8 +139,8 @@ function Topic({ id, mayChange }: { id: string; mayChange: boolean }): VNode | n
         <Line text={topic} />
       </p>
     ) : null;
-  const save = (wanted: string): void => {
-    if (wanted !== topic) request('RoomService/SetRoomTopic', { room: id, topic: wanted }).catch(tell);
+  const save = (newTopic: string): void => {
+    if (newTopic !== topic) request('RoomService/SetRoomTopic', { room: id, topic: newTopic }).catch(showError);
   };
   return (
     <form
@@ -172,7 +175,7 @@ interface MembersProps {
 function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
   const [members, setMembers] = useState<MemberJson[]>([]);
   const [next, setNext] = useState('');
-  const [asked, ask] = useState(0);
+  const [reloads, setReloads] = useState(0);
   const read = async (pageToken: string): Promise<void> => {
     const page = await call<ListMembersResponseJson>('RoomService/ListMembers', {
       room: id,
@@ -183,15 +186,15 @@ function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
     setNext(page.nextPageToken ?? '');
   };
   useEffect(() => {
-    read('').catch(tell);
-  }, [id, count, asked]);
+    read('').catch(showError);
+  }, [id, count, reloads]);
   // Sort by role, owners first, and then by name.
   const rank = ({ person = '', role }: MemberJson): string =>
     `${ROLES.indexOf(role ?? 'ROLE_MEMBER')} ${nameOf(personOf(person).value)}`;
   const sorted = [...members].sort((a, b) => rank(a).localeCompare(rank(b)));
-  const bearers = Map.groupBy(members, ({ person = '' }) => nameOf(personOf(person).value));
-  const hasNamesake = (person: string): boolean => bearers.get(nameOf(personOf(person).value))?.length !== 1;
-  const then = (done: Promise<unknown>): void => void done.then(() => ask(asked + 1), tell);
+  const membersByName = Map.groupBy(members, ({ person = '' }) => nameOf(personOf(person).value));
+  const hasNamesake = (person: string): boolean => membersByName.get(nameOf(personOf(person).value))?.length !== 1;
+  const then = (done: Promise<unknown>): void => void done.then(() => setReloads(reloads + 1), showError);
   return (
     <>
       {isInviting && <Invite room={id} without={members.map(({ person = '' }) => person)} />}
@@ -204,7 +207,7 @@ function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
                 <PersonName id={person} />
               </span>
               <Outsider id={person} />
-              {hasNamesake(person) && <small>{whatOf(personOf(person).value)}</small>}
+              {hasNamesake(person) && <small>{detailsOf(personOf(person).value)}</small>}
             </button>
             {role !== 'ROLE_MEMBER' && <small>{t('role', { role: role ?? '' })}</small>}
             {isOwner && person !== me.value && (
@@ -239,7 +242,7 @@ function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
         ))}
       </ul>
       {next && (
-        <button type="button" class="link" onClick={() => void read(next).catch(tell)}>
+        <button type="button" class="link" onClick={() => void read(next).catch(showError)}>
           {t('more-people')}
         </button>
       )}

@@ -5,8 +5,8 @@ import { useEffect, useState } from 'preact/hooks';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 import { matches } from '../../model/find.ts';
 import { type Group, readGroupMembers, readMentionableGroups } from '../groups.ts';
-import { tellOf } from '../parted.ts';
-import { tell } from '../room/actions.ts';
+import { showErrorFor } from '../parted.ts';
+import { showError } from '../room/actions.ts';
 import { membersOf, readMembers } from '../room/members.ts';
 import { messageOf } from '../room/open-room.ts';
 import { personOf, request, roomOf } from '../session.ts';
@@ -15,12 +15,12 @@ import { Dialog } from '../ui/dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
-const MOST_OFFERED = 3;
+const MAX_OFFERED = 3;
 /** Each member costs one request and one event in the room. */
-const LARGEST_GROUP = 200;
+const MAX_GROUP_SIZE = 200;
 
 interface Invited {
   name: string;
@@ -35,20 +35,23 @@ export function Invite({ room, without }: { room: string; without: string[] }): 
   }, [room]);
   const invite = (person: string): void => {
     const name = nameOf(personOf(person).peek());
-    request('RoomService/InviteMember', { room, person }).then(() => say(t('invited', { name })), tellOf(person));
+    request('RoomService/InviteMember', { room, person }).then(
+      () => showToast(t('invited', { name })),
+      showErrorFor(person),
+    );
   };
   const choose = async (group: string, name: string): Promise<void> => {
     const [all] = await Promise.all([readGroupMembers(group), readMembers(room)]);
-    const here = new Set(membersOf(room).map(({ id }) => id));
-    setChosen({ name, people: all.filter(({ id = '', inactive }) => !inactive && !here.has(id)) });
+    const memberIds = new Set(membersOf(room).map(({ id }) => id));
+    setChosen({ name, people: all.filter(({ id = '', inactive }) => !inactive && !memberIds.has(id)) });
   };
-  const groupsFor = (words: string): ChoiceItem[] =>
+  const groupsFor = (query: string): ChoiceItem[] =>
     groups
-      .filter(({ name = '', members = 0 }) => members <= LARGEST_GROUP && matches(name, words))
-      .slice(0, MOST_OFFERED)
+      .filter(({ name = '', members = 0 }) => members <= MAX_GROUP_SIZE && matches(name, query))
+      .slice(0, MAX_OFFERED)
       .map(({ id = '', name = '', members = 0, creator }) => ({
         key: id,
-        pick: () => void choose(id, name).catch(tell),
+        pick: () => void choose(id, name).catch(showError),
         content: (
           <>
             <Icon of={UsersRound} /> <span class="name">{name}</span>
@@ -77,7 +80,7 @@ function GroupDialog({ room, name, people, onClose }: Invited & { room: string; 
       await request('RoomService/InviteMember', { room, person: person.id }).catch(error =>
         refusals.push(`${nameOf(person)}: ${messageOf(error)}`),
       );
-    say(t('group-invited', { done: people.length - refusals.length, all: people.length }));
+    showToast(t('group-invited', { done: people.length - refusals.length, all: people.length }));
     if (refusals.length) setFaults(refusals);
     else onClose();
   };

@@ -2,7 +2,7 @@
 import { X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { isTalk } from '../../shared/news.ts';
+import { isDm } from '../../shared/news.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { RoomTitle } from '../room/title.tsx';
 import { closeOnBack } from '../route.ts';
@@ -68,7 +68,7 @@ function contentOf(what: Open, open: OpenRoom): [string, ComponentChildren] {
   switch (what.kind) {
     case 'details': {
       const room = roomOf(open.id).value;
-      return [t(room && isTalk(room) ? 'about-talk' : 'about'), <Details id={open.id} />];
+      return [t(room && isDm(room) ? 'about-talk' : 'about'), <Details id={open.id} />];
     }
     case 'versions':
       return [t('versions'), <Versions key={what.seq} open={open} seq={what.seq} />];

@@ -2,9 +2,9 @@ import { MessageSquare } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { dayAndTimeOf } from '../../model/time.ts';
-import { OwnFace, RemoveFace } from '../colleagues/lazy.ts';
+import { OwnAvatar, RemoveAvatar } from '../colleagues/lazy.ts';
 import { canWriteTo, openDirect } from '../palette.tsx';
-import { reachOf, useLocalTime } from '../people.tsx';
+import { availabilityOf, useLocalTime } from '../people.tsx';
 import { hasLevel3, isOperator } from '../server.ts';
 import { me, personOf, presenceOf, rereadPerson } from '../session.ts';
 import { Avatar, Outsider } from '../ui/avatar.tsx';
@@ -16,7 +16,7 @@ import { t } from '../words.ts';
 export function PersonCard({ id }: { id: string }): VNode {
   useEffect(() => rereadPerson(id), [id]);
   const person = personOf(id).value;
-  const { word, until, note } = reachOf(person, presenceOf(id).value?.availability);
+  const { word, until, note } = availabilityOf(person, presenceOf(id).value?.availability);
   const time = useLocalTime(person?.timeZone ?? '');
   const facts: [string, string | undefined][] = [
     [t('profile-office'), person?.office],
@@ -26,7 +26,7 @@ export function PersonCard({ id }: { id: string }): VNode {
   ];
   return (
     <div class="person-card">
-      {id === me.value && hasLevel3.value ? <OwnFace /> : <Avatar id={id} size="l" />}
+      {id === me.value && hasLevel3.value ? <OwnAvatar /> : <Avatar id={id} size="l" />}
       <h3>
         {nameOf(person)} <Outsider id={id} />
       </h3>
@@ -52,7 +52,7 @@ export function PersonCard({ id }: { id: string }): VNode {
           <Icon of={MessageSquare} size={16} /> {t(id === me.value ? 'notes-to-self' : 'write')}
         </button>
       )}
-      {id !== me.value && isOperator.value && person?.face && <RemoveFace id={id} />}
+      {id !== me.value && isOperator.value && person?.face && <RemoveAvatar id={id} />}
     </div>
   );
 }

@@ -3,10 +3,10 @@ import { Paperclip, PinOff } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListPinsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
-import { saidWith } from '../../model/files.ts';
+import { captionOf } from '../../model/files.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/news.ts';
-import { isWritable, tell } from '../room/actions.ts';
+import { isWritable, showError } from '../room/actions.ts';
 import { mentionedIn } from '../room/members.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { call, erased, isErased, request, roomOf } from '../session.ts';
@@ -24,7 +24,7 @@ export function Pins({ open }: { open: OpenRoom }): VNode {
   useEffect(() => {
     call<ListPinsResponseJson>('MessageService/ListPins', { room: open.id }).then(
       ({ events = [] }) => setPins(events),
-      tell,
+      showError,
     );
   }, [open, changed]);
   useSignalEffect(() => {
@@ -50,7 +50,7 @@ export function Pins({ open }: { open: OpenRoom }): VNode {
 }
 
 function unpin(room: string, targetSeq: string | undefined): void {
-  request('MessageService/PinMessage', { room, targetSeq, takeAway: true }).catch(tell);
+  request('MessageService/PinMessage', { room, targetSeq, takeAway: true }).catch(showError);
 }
 
 interface ExcerptProps {
@@ -63,14 +63,14 @@ interface ExcerptProps {
 
 /** Makes a click anywhere on an excerpt follow its first link, unless it hits a control or selects text. */
 function follow({ target, currentTarget }: MouseEvent): void {
-  const isOwn = (target as Element).closest('a, button') !== null || getSelection()?.isCollapsed === false;
-  if (!isOwn) (currentTarget as Element).querySelector('a')?.click();
+  const isHandled = (target as Element).closest('a, button') !== null || getSelection()?.isCollapsed === false;
+  if (!isHandled) (currentTarget as Element).querySelector('a')?.click();
 }
 
 /** Shows a message outside its room, with a link to it. */
 export function Excerpt({ event, where, isNew, children }: ExcerptProps): VNode {
   const { room, seq, sender = '', text = '', time = '', files = [] } = event;
-  const said = saidWith(text, files);
+  const caption = captionOf(text, files);
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: its first link does the same
     <li class={isNew ? 'new' : undefined} onClick={follow}>
@@ -85,13 +85,13 @@ export function Excerpt({ event, where, isNew, children }: ExcerptProps): VNode 
         </span>
       </a>
       <div class="text">
-        {said && <Text text={said} mentions={mentionedIn(event)} />}
+        {caption && <Text text={caption} mentions={mentionedIn(event)} />}
         {files.map(({ name }, at) => (
           <p key={at}>
             <Icon of={Paperclip} size={14} /> {name}
           </p>
         ))}
-        {!said && !files.length && <p class="deleted">{t('deleted')}</p>}
+        {!caption && !files.length && <p class="deleted">{t('deleted')}</p>}
       </div>
       {children}
     </li>

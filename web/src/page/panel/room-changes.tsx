@@ -2,14 +2,14 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Room } from '../../shared/news.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { refuseTakenName } from '../room-name.ts';
 import { request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { t } from '../words.ts';
 
 /** No callback is needed: the change arrives as a room event, for its author as for all other members. */
-const nothing = (): void => undefined;
+const noop = (): void => undefined;
 
 export function RoomChanges({ room }: { room: Room }): VNode | null {
   const { id, peers, archived, historyShared } = room;
@@ -22,7 +22,7 @@ export function RoomChanges({ room }: { room: Room }): VNode | null {
       action={t(title)}
       isLink
       submit={() => request(`RoomService/${method}`, { room: id, ...body })}
-      onDone={nothing}
+      onDone={noop}
     >
       <p>{t(text)}</p>
     </FormDialog>
@@ -53,7 +53,7 @@ function PostingSwitch({ room: { id, postingRestricted = false } }: { room: Room
     setOn(!isOn);
     request('RoomService/RestrictPosting', { room: id, stop: isOn }).catch(error => {
       setOn(isOn);
-      tell(error);
+      showError(error);
     });
   };
   return (
@@ -80,7 +80,7 @@ function Rename({ room }: { room: Room }): VNode {
       action={t('save')}
       isLink
       submit={submit}
-      onDone={nothing}
+      onDone={noop}
     >
       <label>
         {t('room-name')}

@@ -1,7 +1,7 @@
 // The thread panel: a thread's messages, and a composer for replies.
 import type { VNode } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
-import { DropPlace } from '../files/attach.tsx';
+import { DropZone } from '../files/attach.tsx';
 import { Composer } from '../room/composer.tsx';
 import { MessageList } from '../room/message-list.tsx';
 import { OpenRoom, openedRoom } from '../room/open-room.ts';
@@ -13,7 +13,7 @@ import { writingExtras } from '../writing/lazy.ts';
 export function Thread({ room, seq }: { room: string; seq: number }): VNode {
   const open = useMemo(() => new OpenRoom(room, seq), [room, seq]);
   useEffect(() => () => open.close(), [open]);
-  const sought = openedRoom(room)?.soughtReply;
+  const sought = openedRoom(room)?.targetReply;
   useEffect(() => {
     if (!sought?.value) return;
     void open.show(sought.value);
@@ -22,10 +22,10 @@ export function Thread({ room, seq }: { room: string; seq: number }): VNode {
   const state = open.state.value;
   const extras = writingExtras.value;
   return (
-    <DropPlace as="div" class="thread" place={open.writingPlace}>
+    <DropZone as="div" class="thread" place={open.writingPlace}>
       {extras && hasLevel3.value && <extras.FollowBar open={open} />}
       {state === 'ready' ? (
-        <MessageList key={open.readings.value} open={open} />
+        <MessageList key={open.reloads.value} open={open} />
       ) : typeof state === 'object' ? (
         <Empty title={t('cannot-show')} text={state.refused} />
       ) : (
@@ -34,6 +34,6 @@ export function Thread({ room, seq }: { room: string; seq: number }): VNode {
       <div class="room-foot">
         <Composer open={open} />
       </div>
-    </DropPlace>
+    </DropZone>
   );
 }

@@ -1,18 +1,19 @@
 // The Web Push settings: the status in this browser, the user's subscribed browsers, and a setup hint for iOS.
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { dayWithin } from '../../model/time.ts';
+import { dayInSentence } from '../../model/time.ts';
 import { needsHomeScreen } from '../notify.ts';
-import { prefer } from '../preferences.ts';
-import { tell } from '../room/actions.ts';
+import { setPreferences } from '../preferences.ts';
+import { showError } from '../room/actions.ts';
 import { request } from '../session.ts';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { devices, reconcile, registered, remove, state } from './subscription.ts';
 
 export function PushSettings(): VNode {
   useEffect(() => void reconcile(), []);
-  const test = (): void => void request('AccountService/TestPush', {}).then(() => say(t('push-test-sent')), tell);
+  const test = (): void =>
+    void request('AccountService/TestPush', {}).then(() => showToast(t('push-test-sent')), showError);
   const isHint = needsHomeScreen && state.value !== 'no-worker';
   return (
     <>
@@ -27,13 +28,13 @@ export function PushSettings(): VNode {
                   <strong>{device.label || device.service}</strong>
                   <small>
                     {isOwn && `${t('push-this-device')} · `}
-                    {t('push-since', { day: dayWithin(Date.parse(device.created ?? '')) })}
+                    {t('push-since', { day: dayInSentence(Date.parse(device.created ?? '')) })}
                   </small>
                 </div>
                 <button
                   type="button"
                   class="link"
-                  onClick={() => (isOwn ? prefer({ notify: false }) : void remove(device).catch(tell))}
+                  onClick={() => (isOwn ? setPreferences({ notify: false }) : void remove(device).catch(showError))}
                 >
                   {t('push-remove')}
                 </button>
@@ -58,7 +59,7 @@ export function HomeScreenHint(): VNode {
   return (
     <section class="ask" aria-label={t('notifications')}>
       <p>{t('push-home-screen')}</p>
-      <button type="button" class="link" onClick={() => prefer({ askedToNotify: true })}>
+      <button type="button" class="link" onClick={() => setPreferences({ askedToNotify: true })}>
         {t('push-understood')}
       </button>
     </section>

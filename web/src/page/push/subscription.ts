@@ -4,16 +4,16 @@ import type { ListCredentialsResponseJson } from '../../gen/hansard/v1/account_p
 import type { ListPushSubscriptionsResponseJson, PushSubscriptionJson } from '../../gen/hansard/v1/push_pb.ts';
 import { Refused } from '../../session/fault.ts';
 import { canNotify, PUSH_KEY } from '../notify.ts';
-import { prefer, preferences } from '../preferences.ts';
+import { preferences, setPreferences } from '../preferences.ts';
 import { call, link, me, request } from '../session.ts';
-import { learnWords, t } from '../words.ts';
+import { loadTranslations, t } from '../words.ts';
 
-await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
 /** Shared with the service worker. */
 const CACHE = 'push';
 /** A browser that cannot reach its push service may never respond. */
-const PATIENCE_MS = 20_000;
+const SUBSCRIBE_TIMEOUT_MS = 20_000;
 const UNIMPLEMENTED = 12;
 
 type State = 'off' | 'pending' | 'on' | 'no-worker' | 'unsupported' | 'token' | 'refused' | 'failed';
@@ -55,7 +55,8 @@ async function settle(): Promise<State> {
     // If the server key and the credential are unchanged, the user removed this subscription from another browser.
     const { credentials = [] } = await call<ListCredentialsResponseJson>('AccountService/ListCredentials', {});
     const isRemoved = keyBefore === serverKey && credentials.some(({ id }) => id === credential);
-    if (isRemoved && (await browserSubscription())?.endpoint === registered().endpoint) prefer({ notify: false });
+    if (isRemoved && (await browserSubscription())?.endpoint === registered().endpoint)
+      setPreferences({ notify: false });
     await forget();
   }
   if (!serverKey) return 'no-worker';
@@ -70,19 +71,19 @@ async function settle(): Promise<State> {
 
 async function subscribe(person: string, serverKey: string): Promise<State> {
   if (state.peek() !== 'on') state.value = 'pending';
-  const applicationServerKey = Uint8Array.from(atob(serverKey), letter => letter.charCodeAt(0));
+  const applicationServerKey = Uint8Array.from(atob(serverKey), character => character.charCodeAt(0));
   const subscription = await Promise.race([
     navigator.serviceWorker.ready.then(({ pushManager }) =>
       pushManager.subscribe({ userVisibleOnly: true, applicationServerKey }),
     ),
-    new Promise<undefined>(resolve => setTimeout(resolve, PATIENCE_MS)),
+    new Promise<undefined>(resolve => setTimeout(resolve, SUBSCRIBE_TIMEOUT_MS)),
   ]);
   if (!subscription) return 'failed';
   const { endpoint, keys } = subscription.toJSON();
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
   if (endpoint !== registered().endpoint || timeZone !== registered().timeZone) {
-    const wanted = { endpoint, p256dh: keys?.p256dh, auth: keys?.auth, timeZone };
-    const { credential } = await request<{ credential: string }>('AccountService/SubscribePush', wanted);
+    const body = { endpoint, p256dh: keys?.p256dh, auth: keys?.auth, timeZone };
+    const { credential } = await request<{ credential: string }>('AccountService/SubscribePush', body);
     localStorage.setItem(PUSH_KEY, JSON.stringify({ person, credential, serverKey, endpoint, timeZone }));
     await readDevices();
   }

@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { AuditScopeJson, CaseJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { dateOf } from '../../model/time.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { isOfficer } from '../server.ts';
 import { personOf, request } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
@@ -16,7 +16,7 @@ import { ExtentText } from './extent.tsx';
 import { Head } from './head.tsx';
 import { NewCase } from './new-case.tsx';
 import { NewScope } from './new-scope.tsx';
-import { meet, readAll } from './pages.ts';
+import { prefetchPeople, readAll } from './pages.ts';
 
 interface Found {
   cases: CaseJson[];
@@ -30,31 +30,47 @@ export function Cases(): VNode {
       readAll<CaseJson>('ListCases', 'cases'),
       readAll<AuditScopeJson>('ListScopes', 'scopes'),
     ]);
-    meet(scopes.map(({ auditor }) => auditor));
+    prefetchPeople(scopes.map(({ auditor }) => auditor));
     setFound({ cases, scopes: Map.groupBy(scopes, ({ case: number = '' }) => number) });
   };
-  const again = (): void => void read().catch(tell);
-  useEffect(again, []);
+  const reload = (): void => void read().catch(showError);
+  useEffect(reload, []);
   if (!found) return <Loading />;
   return (
     <>
       {isOfficer.value && (
         <Head text={t('cases-text')}>
-          <NewCase onDone={again} />
+          <NewCase onDone={reload} />
         </Head>
       )}
-      {found.cases.map(one => (
-        <Case key={one.number} one={one} scopes={found.scopes.get(one.number ?? '') ?? []} onDone={again} />
+      {found.cases.map(auditCase => (
+        <Case
+          key={auditCase.number}
+          auditCase={auditCase}
+          scopes={found.scopes.get(auditCase.number ?? '') ?? []}
+          onDone={reload}
+        />
       ))}
       {!found.cases.length && <Empty title={t('no-cases')} text={isOfficer.value ? '' : t('no-case-text')} />}
     </>
   );
 }
 
-function Case({ one, scopes, onDone }: { one: CaseJson; scopes: AuditScopeJson[]; onDone: () => void }): VNode {
-  const { number = '', title = '', opened = '', closed } = one;
+function Case({
+  auditCase,
+  scopes,
+  onDone,
+}: {
+  auditCase: CaseJson;
+  scopes: AuditScopeJson[];
+  onDone: () => void;
+}): VNode {
+  const { number = '', title = '', opened = '', closed } = auditCase;
   const save = (change: object): void =>
-    void request('AuditService/SaveCase', { number, title, closed: Boolean(closed), ...change }).then(onDone, tell);
+    void request('AuditService/SaveCase', { number, title, closed: Boolean(closed), ...change }).then(
+      onDone,
+      showError,
+    );
   return (
     <section class={closed ? 'case closed' : 'case'}>
       <header class="section-head">
@@ -81,7 +97,7 @@ function Case({ one, scopes, onDone }: { one: CaseJson; scopes: AuditScopeJson[]
         )}
       </header>
       <small>
-        {t('case-opened', { day: dateOf(Date.parse(opened)), who: nameOf(personOf(one.openedBy ?? '').value) })}
+        {t('case-opened', { day: dateOf(Date.parse(opened)), who: nameOf(personOf(auditCase.openedBy ?? '').value) })}
       </small>
       <ul class="lines">
         {scopes.map(scope => (
@@ -94,31 +110,39 @@ function Case({ one, scopes, onDone }: { one: CaseJson; scopes: AuditScopeJson[]
 
 function Scope({ scope, onDone }: { scope: AuditScopeJson; onDone: () => void }): VNode {
   const { id = '', auditor = '', extent, ends = '', state = '', exportsDirect, reviewsAlone, figuresAlone } = scope;
-  const goodFor = figuresAlone ? 'figures-alone' : reviewsAlone ? 'reviews-alone' : exportsDirect && 'exports-direct';
+  const restriction = figuresAlone
+    ? 'figures-alone'
+    : reviewsAlone
+      ? 'reviews-alone'
+      : exportsDirect && 'exports-direct';
   const isOver = Date.parse(ends) < clusterNow();
-  const now = isOver ? 'SCOPE_STATE_ENDED' : state;
-  const said = t('scope-state', { state: now, day: dateOf(Date.parse(ends)) });
+  const currentState = isOver ? 'SCOPE_STATE_ENDED' : state;
+  const stateText = t('scope-state', { state: currentState, day: dateOf(Date.parse(ends)) });
   return (
-    <li class={now === 'SCOPE_STATE_ENDED' ? 'past' : undefined}>
+    <li class={currentState === 'SCOPE_STATE_ENDED' ? 'past' : undefined}>
       <Avatar id={auditor} />
       <div>
         <strong>
           <PersonName id={auditor} />
         </strong>
-        {isOfficer.value && now === 'SCOPE_STATE_ASKED' ? (
+        {isOfficer.value && currentState === 'SCOPE_STATE_ASKED' ? (
           <a class="tag" href="/waits">
-            {said}
+            {stateText}
           </a>
         ) : (
-          <span class="tag">{said}</span>
+          <span class="tag">{stateText}</span>
         )}
         <small>
           <ExtentText extent={extent} />
-          {goodFor && ` · ${t(goodFor)}`}
+          {restriction && ` · ${t(restriction)}`}
         </small>
       </div>
-      {isOfficer.value && now !== 'SCOPE_STATE_ENDED' && (
-        <button type="button" class="link" onClick={() => request('AuditService/EndScope', { id }).then(onDone, tell)}>
+      {isOfficer.value && currentState !== 'SCOPE_STATE_ENDED' && (
+        <button
+          type="button"
+          class="link"
+          onClick={() => request('AuditService/EndScope', { id }).then(onDone, showError)}
+        >
           {t('end-scope')}
         </button>
       )}

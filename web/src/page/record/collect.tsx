@@ -4,11 +4,11 @@ import { useEffect, useId, useState } from 'preact/hooks';
 import type { CollectionJson, LookJson, MessagePlaceJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { readAll } from './pages.ts';
 
-export const MOST_AT_ONCE = 100;
+export const MAX_COLLECTED = 100;
 
 interface Props {
   look: LookJson;
@@ -32,20 +32,20 @@ export function Collect({ look, places, title, isLink, onDone }: Props): VNode {
     const known = await readCollections(look);
     if (!known.some(({ name }) => name === collection))
       await request('AuditService/SaveCollection', { case: look.case, name: collection });
-    const messages = places.slice(0, MOST_AT_ONCE);
+    const messages = places.slice(0, MAX_COLLECTED);
     await request('AuditService/CollectMessages', { look, collection, messages, note, tags: tagsOf(tags) });
-    say(t('collected', { collection }));
+    showToast(t('collected', { collection }));
   };
   return (
     <FormDialog title={title} action={t('collect-now')} isLink={isLink} submit={submit} onDone={() => onDone?.()}>
-      <Names look={look} />
+      <CollectionField look={look} />
       <NoteFields />
     </FormDialog>
   );
 }
 
 /** A field for the name of an existing or a new collection. */
-function Names({ look }: { look: LookJson }): VNode {
+function CollectionField({ look }: { look: LookJson }): VNode {
   const id = useId();
   const [known, setKnown] = useState<CollectionJson[]>([]);
   useEffect(() => {

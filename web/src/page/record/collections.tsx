@@ -3,11 +3,11 @@ import { FolderOpen } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CollectedMessageJson, CollectionJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { saidWith } from '../../model/files.ts';
+import { captionOf } from '../../model/files.ts';
 import { dateOf } from '../../model/time.ts';
 import { Files } from '../files/lazy.ts';
-import { tell } from '../room/actions.ts';
-import { asked } from '../route.ts';
+import { showError } from '../room/actions.ts';
+import { queryParams } from '../route.ts';
 import { personOf, request } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
@@ -18,26 +18,26 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { NoteFields, readCollections, tagsOf } from './collect.tsx';
-import { HandOver } from './hand-over.tsx';
+import { ExportCollection } from './hand-over.tsx';
 import { Head } from './head.tsx';
-import { ForLook } from './look.tsx';
-import { meet, readAll } from './pages.ts';
+import { WithAuditedAccess } from './look.tsx';
+import { prefetchPeople, readAll } from './pages.ts';
 import { otherTextOf, Readers, Released, Scheduled, TextKind } from './readers.tsx';
-import { TalkName } from './talks.tsx';
+import { ConversationName } from './talks.tsx';
 import { zonedMoment } from './zoned.ts';
 
 export function Collections(): VNode {
-  const name = asked().get('name') ?? '';
+  const name = queryParams().get('name') ?? '';
   return (
-    <ForLook>
+    <WithAuditedAccess>
       {look => (name ? <Collected key={name} look={look} name={name} /> : <List key={look.case} look={look} />)}
-    </ForLook>
+    </WithAuditedAccess>
   );
 }
 
 function List({ look }: { look: LookJson }): VNode {
   const [all, setAll] = useState<CollectionJson[]>();
-  const read = (): void => void readCollections(look).then(setAll, tell);
+  const read = (): void => void readCollections(look).then(setAll, showError);
   useEffect(read, [look]);
   if (!all) return <Loading />;
   return (
@@ -92,11 +92,11 @@ function Collected({ look, name }: { look: LookJson; name: string }): VNode {
   const [tag, setTag] = useState('');
   const read = async (): Promise<void> => {
     const found = await readAll<CollectedMessageJson>('ListCollected', 'messages', { look, collection: name }, 100);
-    meet(found.flatMap(({ entry, collectedBy }) => [entry?.event?.sender, collectedBy]));
+    prefetchPeople(found.flatMap(({ entry, collectedBy }) => [entry?.event?.sender, collectedBy]));
     setAll(found);
   };
-  const again = (): void => void read().catch(tell);
-  useEffect(again, [look, name]);
+  const reload = (): void => void read().catch(showError);
+  useEffect(reload, [look, name]);
   if (!all) return <Loading />;
   const tags = [...new Set(all.flatMap(({ tags = [] }) => tags))].sort();
   return (
@@ -109,15 +109,15 @@ function Collected({ look, name }: { look: LookJson; name: string }): VNode {
       </div>
       {tags.length > 0 && (
         <div class="chips">
-          {tags.map(one => (
+          {tags.map(item => (
             <button
-              key={one}
+              key={item}
               type="button"
               class="chip"
-              aria-pressed={one === tag}
-              onClick={() => setTag(one === tag ? '' : one)}
+              aria-pressed={item === tag}
+              onClick={() => setTag(item === tag ? '' : item)}
             >
-              {one}
+              {item}
             </button>
           ))}
         </div>
@@ -125,12 +125,18 @@ function Collected({ look, name }: { look: LookJson; name: string }): VNode {
       <ul class="collected">
         {all
           .filter(({ tags = [] }) => !tag || tags.includes(tag))
-          .map(one => (
-            <One key={`${one.place?.room}/${one.place?.seq}`} one={one} look={look} collection={name} onDone={again} />
+          .map(item => (
+            <CollectedItem
+              key={`${item.place?.room}/${item.place?.seq}`}
+              item={item}
+              look={look}
+              collection={name}
+              onDone={reload}
+            />
           ))}
       </ul>
       {all.length ? (
-        <HandOver look={look} name={name} />
+        <ExportCollection look={look} name={name} />
       ) : (
         <Empty title={t('collection-empty')} text={t('no-collections-text')} />
       )}
@@ -138,19 +144,19 @@ function Collected({ look, name }: { look: LookJson; name: string }): VNode {
   );
 }
 
-interface OneProps {
-  one: CollectedMessageJson;
+interface CollectedItemProps {
+  item: CollectedMessageJson;
   look: LookJson;
   collection: string;
   onDone: () => void;
 }
 
-function One({
-  one: { place = {}, note, tags, collectedBy = '', collected = '', entry },
+function CollectedItem({
+  item: { place = {}, note, tags, collectedBy = '', collected = '', entry },
   look,
   collection,
   onDone,
-}: OneProps): VNode {
+}: CollectedItemProps): VNode {
   const { state, event = {} } = entry ?? {};
   const { text = '', time = '', files } = event;
   const sender = event.sender || event.person || '';
@@ -168,13 +174,13 @@ function One({
             <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
           </a>
           <small>
-            <TalkName look={look} room={place.room ?? ''} /> · {t('entry-number', { seq: place.seq ?? '' })}
+            <ConversationName look={look} room={place.room ?? ''} /> · {t('entry-number', { seq: place.seq ?? '' })}
             <TextKind event={event} />
             {state === 'CONTENT_STATE_REDACTED' && <span class="tag gone">{t('redacted')}</span>}
             {state === 'CONTENT_STATE_EDITED' && <span class="tag">{t('was-edited')}</span>}
           </small>
           <div class="text">
-            {text ? <Text text={saidWith(text, files)} /> : <p>{otherTextOf(event)}</p>}
+            {text ? <Text text={captionOf(text, files)} /> : <p>{otherTextOf(event)}</p>}
             {files && <Files event={event} look={look} />}
           </div>
           <Released event={event} />
@@ -213,7 +219,7 @@ function One({
               danger
               onClick={() => {
                 close();
-                change({ remove: true }).then(onDone, tell);
+                change({ remove: true }).then(onDone, showError);
               }}
             >
               {t('take-out')}

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AcknowledgementJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
 import type { AuditAcknowledgementsResponseJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { call } from '../session.ts';
 import { PersonName } from '../ui/avatar.tsx';
 import { t } from '../words.ts';
@@ -33,29 +33,32 @@ async function read({ look, room, seq }: Props): Promise<Found> {
     page = await call('AuditService/AuditAcknowledgements', { look, room, seq, pageSize: PAGE, pageToken });
     people.push(...(page.people ?? []));
   } while (page.nextPageToken);
-  const order = (one: AcknowledgementJson): number => Number(one.seq) || Number.MAX_SAFE_INTEGER;
+  const order = (confirmation: AcknowledgementJson): number => Number(confirmation.seq) || Number.MAX_SAFE_INTEGER;
   return { people: people.sort((a, b) => order(a) - order(b)), due: Date.parse(page.due ?? '') };
 }
 
 /** Loads only on a click, because it is a separate audited access. */
 export function Confirmations(props: Props): VNode {
   const [found, setFound] = useState<Found>();
-  const toggle = (): void => (found ? setFound(undefined) : void read(props).then(setFound, tell));
+  const toggle = (): void => (found ? setFound(undefined) : void read(props).then(setFound, showError));
   return (
     <div class="system goes-on who-confirmed">
       <button type="button" class="link" aria-expanded={!!found} onClick={toggle}>
         {t('audit-confirmations')}
       </button>
-      {found && <Answers {...found} />}
+      {found && <ConfirmationTable {...found} />}
     </div>
   );
 }
 
-function Answers({ people, due }: Found): VNode {
+function ConfirmationTable({ people, due }: Found): VNode {
   return (
     <table>
       <caption>
-        {t('audit-confirmed-count', { confirmed: people.filter(one => one.time).length, people: people.length })}
+        {t('audit-confirmed-count', {
+          confirmed: people.filter(confirmation => confirmation.time).length,
+          people: people.length,
+        })}
       </caption>
       <tbody>
         {people.map(({ person = '', time, seq = '', left, deactivated }) => (

@@ -2,11 +2,11 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListVersionsResponseJson, LookJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { saidWith } from '../../model/files.ts';
+import { captionOf } from '../../model/files.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { Files } from '../files/lazy.ts';
-import { placeOf } from '../offices/place.ts';
-import { tell } from '../room/actions.ts';
+import { officeName } from '../offices/place.ts';
+import { showError } from '../room/actions.ts';
 import { SystemLine } from '../room/system-line.tsx';
 import { call, personOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
@@ -23,11 +23,11 @@ interface Props {
   look: LookJson;
   room: string;
   /** Whether this entry is the target of the link that opened the page. */
-  isSought: boolean;
+  isTarget: boolean;
 }
 
 /** Event kinds that refer to another entry. */
-const ABOUT = new Set([
+const REFERRING_KINDS = new Set([
   'redaction',
   'reaction',
   'reaction_ended',
@@ -40,7 +40,7 @@ const ABOUT = new Set([
 
 export function EntryLine(props: Props): VNode {
   const { event = {} } = props.entry;
-  if (!props.isSought || !otherTextOf(event)) return <Line {...props} />;
+  if (!props.isTarget || !otherTextOf(event)) return <Line {...props} />;
   return (
     <div class="sought" id={`entry-${event.seq}`} tabIndex={-1}>
       <Line {...props} />
@@ -48,20 +48,20 @@ export function EntryLine(props: Props): VNode {
   );
 }
 
-function Line({ entry: { event = {}, state }, look, room, isSought }: Props): VNode {
+function Line({ entry: { event = {}, state }, look, room, isTarget }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
   const { kind = '', seq = '', sender = '', text = '', time = '', targetSeq = '', files } = event;
-  if (ABOUT.has(kind)) return <About event={event} />;
+  if (REFERRING_KINDS.has(kind)) return <ReferringEntry event={event} />;
   if (kind === 'acknowledgement_asked') {
     return (
       <>
-        <About event={event} />
+        <ReferringEntry event={event} />
         <Confirmations look={look} room={room} seq={targetSeq} />
       </>
     );
   }
   if (kind === 'room_restored') return <Restored event={event} />;
-  if (kind === 'file_judged' || kind === 'file_released') return <Judged event={event} />;
+  if (kind === 'file_judged' || kind === 'file_released') return <FileVerdict event={event} />;
   if (kind !== 'message' && kind !== 'edit' && kind !== 'scheduled') {
     const entry = { seq: Number(seq), time: Date.parse(time), event, text, edited: 0, redacted: false, reactions: [] };
     // The line that members see omits these texts.
@@ -69,7 +69,7 @@ function Line({ entry: { event = {}, state }, look, room, isSought }: Props): VN
     const reason = kind === 'removed' && sender && event.reason;
     return (
       <>
-        <SystemLine entry={entry} isActive={false} goesOn />
+        <SystemLine entry={entry} isActive={false} isContinuation />
         {topic && <p class="system goes-on">{`${t('audit-text-kind', { kind: 'topic' })}: ${topic}`}</p>}
         {reason && <p class="system goes-on">{t('because', { reason })}</p>}
       </>
@@ -78,7 +78,7 @@ function Line({ entry: { event = {}, state }, look, room, isSought }: Props): VN
   const isRedacted = state === 'CONTENT_STATE_REDACTED';
   const isChanged = isRedacted || state === 'CONTENT_STATE_EDITED';
   return (
-    <article class={isSought ? 'message sought' : 'message'} id={`entry-${seq}`} tabIndex={-1}>
+    <article class={isTarget ? 'message sought' : 'message'} id={`entry-${seq}`} tabIndex={-1}>
       <Avatar id={sender} />
       <div class="said">
         <header>
@@ -96,7 +96,7 @@ function Line({ entry: { event = {}, state }, look, room, isSought }: Props): VN
           {isChanged && !isRedacted && kind === 'message' && <span class="tag">{t('was-edited')}</span>}
         </header>
         <div class="text">
-          {text ? <Text text={saidWith(text, files)} /> : <p class="deleted">{t('deleted')}</p>}
+          {text ? <Text text={captionOf(text, files)} /> : <p class="deleted">{t('deleted')}</p>}
           {files && <Files event={event} look={look} />}
         </div>
         <Released event={event} />
@@ -117,7 +117,7 @@ function Line({ entry: { event = {}, state }, look, room, isSought }: Props): VN
 }
 
 /** A scanner's verdict on a file, or its release by a records officer. */
-function Judged({
+function FileVerdict({
   event: { kind, sender = '', targetSeq = '', fileVerdict: { state, found = '' } = {}, time = '' },
 }: {
   event: EventJson;
@@ -139,19 +139,25 @@ function Restored({ event: { lostOffice, lostSince, time = '' } }: { event: Even
     <p class="system">
       <strong>
         {lostOffice && lostSince
-          ? t('audit-failover', { office: placeOf(lostOffice), since: zonedMoment(Date.parse(lostSince)), until })
+          ? t('audit-failover', { office: officeName(lostOffice), since: zonedMoment(Date.parse(lostSince)), until })
           : t('audit-restored', { until })}
       </strong>
     </p>
   );
 }
 
-function About({ event }: { event: EventJson }): VNode {
+function ReferringEntry({ event }: { event: EventJson }): VNode {
   const { kind = '', sender = '', targetSeq = '', reason = '', reaction = '', time = '', due } = event;
-  const who = nameOf(personOf(sender).value);
+  const senderName = nameOf(personOf(sender).value);
   return (
     <p class="system">
-      {t('talk-about', { kind, who, seq: targetSeq, reaction, due: due ? zonedMoment(Date.parse(due)) : '' })}
+      {t('talk-about', {
+        kind,
+        who: senderName,
+        seq: targetSeq,
+        reaction,
+        due: due ? zonedMoment(Date.parse(due)) : '',
+      })}
       {reason && ` · ${t('because', { reason })}`}
       <time dateTime={time}>{zonedTime(Date.parse(time))}</time>
     </p>
@@ -164,7 +170,7 @@ function Versions({ look, room, seq }: { look: LookJson; room: string; seq: stri
   useEffect(() => {
     call<ListVersionsResponseJson>('AuditService/ListVersions', { look, room, seq }).then(
       ({ entries = [] }) => setFound(entries.flatMap(({ event }) => event ?? [])),
-      tell,
+      showError,
     );
   }, [look, room, seq]);
   if (!found) return null;

@@ -17,7 +17,7 @@ import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
 import { zonedMoment } from './zoned.ts';
 
-const MOST = 8;
+const MAX_CHOICES = 8;
 const ROOM_ID = /[0-9a-f]{32}/;
 
 /** The cached names of rooms that the current user is not a member of. */
@@ -25,13 +25,13 @@ const names = new Map<string, string>();
 
 /** Loads the names of rooms that the user is not a member of, and re-renders when they arrive. */
 export function useRoomNames(rooms: readonly string[]): void {
-  const [, draw] = useState(0);
+  const [, rerender] = useState(0);
   useEffect(() => {
     for (const id of rooms.filter(id => !names.has(id) && !roomOf(id).peek())) {
       call<{ room: RoomJson }>('RoomService/GetRoom', { room: id }).then(
         ({ room }) => {
           names.set(id, room.name ?? '');
-          draw(Date.now());
+          rerender(Date.now());
         },
         () => undefined,
       );
@@ -47,10 +47,10 @@ export function RoomName({ id }: { id: string }): VNode {
 /** Describes an extent in words, such as "What Ann could see, in ops, since 1 March". */
 export function ExtentText({ extent }: { extent: ExtentJson | undefined }): VNode {
   const { people = [], groups = [], rooms = [], from, until, words = [] } = extent ?? {};
-  const [, draw] = useState(0);
+  const [, rerender] = useState(0);
   useRoomNames(rooms);
   useEffect(() => {
-    if (groups.length) void readGroups().then(() => draw(1));
+    if (groups.length) void readGroups().then(() => rerender(1));
   }, [extent]);
   const list = (all: string[], type: Intl.ListFormatType = 'conjunction'): string =>
     new Intl.ListFormat(document.documentElement.lang, { type }).format(all);
@@ -89,18 +89,18 @@ interface FieldsProps {
 
 export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
   const { people = [], groups = [], rooms = [], from = '', until = '', words = [] } = extent;
-  const add = (all: string[], one: string): string[] => [...all.filter(other => other !== one), one];
-  const drop = (all: string[], one: string): string[] => all.filter(other => other !== one);
-  const day = (value: string, later = 0): string | undefined => {
+  const add = (all: string[], id: string): string[] => [...all.filter(other => other !== id), id];
+  const drop = (all: string[], id: string): string[] => all.filter(other => other !== id);
+  const day = (value: string, daysLater = 0): string | undefined => {
     if (!value) return undefined;
     const date = new Date(`${value}T00:00`);
-    date.setDate(date.getDate() + later);
+    date.setDate(date.getDate() + daysLater);
     return date.toISOString();
   };
-  const shown = (moment: string, later = 0): string => {
+  const shown = (moment: string, daysLater = 0): string => {
     if (!moment) return '';
     const date = new Date(Date.parse(moment) - new Date(moment).getTimezoneOffset() * 60_000);
-    date.setUTCDate(date.getUTCDate() - later);
+    date.setUTCDate(date.getUTCDate() - daysLater);
     return date.toISOString().slice(0, 10);
   };
   return (
@@ -108,24 +108,24 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
       <legend>{t(isHold ? 'hold-what' : 'scope-what')}</legend>
       <div class="chips">
         {people.map(id => (
-          <Part key={id} onClick={() => change({ ...extent, people: drop(people, id) })}>
+          <Chip key={id} onClick={() => change({ ...extent, people: drop(people, id) })}>
             {nameOf(personOf(id).value)}
-          </Part>
+          </Chip>
         ))}
         {groups.map(id => (
-          <Part key={id} onClick={() => change({ ...extent, groups: drop(groups, id) })}>
+          <Chip key={id} onClick={() => change({ ...extent, groups: drop(groups, id) })}>
             {groupName(id)}
-          </Part>
+          </Chip>
         ))}
         {rooms.map(id => (
-          <Part key={id} onClick={() => change({ ...extent, rooms: drop(rooms, id) })}>
+          <Chip key={id} onClick={() => change({ ...extent, rooms: drop(rooms, id) })}>
             # {roomName(id)}
-          </Part>
+          </Chip>
         ))}
         <Popup label={t('add-person')} class="chip" isPlain role="dialog" button={t('add-person')}>
           {close => (
             <PersonPicker
-              withReader
+              withSelf
               onPick={id => {
                 close();
                 change({ ...extent, people: add(people, id) });
@@ -147,7 +147,7 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
         )}
         <Popup label={t('add-talk')} class="chip" isPlain role="dialog" button={t('add-talk')}>
           {close => (
-            <TalkPicker
+            <ConversationPicker
               onPick={id => {
                 close();
                 change({ ...extent, rooms: add(rooms, id) });
@@ -182,8 +182,8 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
             placeholder={t('hold-words-hint')}
             autocomplete="off"
             onChange={event => {
-              const said = event.currentTarget.value.split(',').map(word => word.trim());
-              change({ ...extent, words: said.filter(Boolean) });
+              const typed = event.currentTarget.value.split(',').map(word => word.trim());
+              change({ ...extent, words: typed.filter(Boolean) });
             }}
           />
         </label>
@@ -192,7 +192,7 @@ export function ExtentFields({ extent, change, isHold }: FieldsProps): VNode {
   );
 }
 
-function Part({ onClick, children }: { onClick: () => void; children: ComponentChildren }): VNode {
+function Chip({ onClick, children }: { onClick: () => void; children: ComponentChildren }): VNode {
   return (
     <button type="button" class="chip chosen" title={t('take-away')} onClick={onClick}>
       {children} <Icon of={X} size={14} />
@@ -206,21 +206,21 @@ interface PickerProps {
 }
 
 export function GroupPicker({ onPick }: PickerProps): VNode {
-  const [words, setWords] = useState('');
+  const [query, setQuery] = useState('');
   const [found, setFound] = useState<{ id?: string; name?: string }[]>([]);
   useEffect(() => {
     readGroups().then(setFound, () => undefined);
   }, []);
   const items = found
-    .filter(({ name = '' }) => matches(name, words))
-    .slice(0, MOST)
+    .filter(({ name = '' }) => matches(name, query))
+    .slice(0, MAX_CHOICES)
     .map(({ id = '', name }) => ({ key: id, pick: () => onPick(id), content: name }));
-  return <Choice label={t('find-group')} words={words} onWords={setWords} items={items} />;
+  return <Choice label={t('find-group')} query={query} onQuery={setQuery} items={items} />;
 }
 
 /** Picks a room that the user knows by name. Other rooms and DMs are picked by pasting their URL or id. */
-export function TalkPicker({ onPick }: PickerProps): VNode {
-  const [words, setWords] = useState('');
+export function ConversationPicker({ onPick }: PickerProps): VNode {
+  const [query, setQuery] = useState('');
   const [others, setOthers] = useState<RoomJson[]>([]);
   useEffect(() => {
     publicRooms().then(setOthers, () => undefined);
@@ -230,12 +230,12 @@ export function TalkPicker({ onPick }: PickerProps): VNode {
     names.set(id, name);
     known.set(id, name);
   }
-  const id = ROOM_ID.exec(words)?.[0];
-  const found = [...known].filter(([, name]) => matches(name, words));
-  const items = (id ? [[id, roomName(id)] as const] : found.slice(0, MOST)).map(([id, name]) => ({
+  const id = ROOM_ID.exec(query)?.[0];
+  const found = [...known].filter(([, name]) => matches(name, query));
+  const items = (id ? [[id, roomName(id)] as const] : found.slice(0, MAX_CHOICES)).map(([id, name]) => ({
     key: id,
     pick: () => onPick(id),
     content: `# ${name}`,
   }));
-  return <Choice label={t('find-talk')} words={words} onWords={setWords} items={items} />;
+  return <Choice label={t('find-talk')} query={query} onQuery={setQuery} items={items} />;
 }

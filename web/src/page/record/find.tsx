@@ -11,26 +11,26 @@ import { nameOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
 import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
-import { Collect, MOST_AT_ONCE } from './collect.tsx';
-import { endFinding, type Finding, find, finding, findMore } from './finding.ts';
+import { Collect, MAX_COLLECTED } from './collect.tsx';
+import { type AuditSearch, auditSearch, clearAuditSearch, find, findMore } from './finding.ts';
 import { otherTextOf, TextKind } from './readers.tsx';
-import { nameOfTalk } from './talk-name.ts';
+import { conversationName } from './talk-name.ts';
 import { zonedMoment } from './zoned.ts';
 
 /** A search without terms returns no excerpt, so this many leading characters are shown instead. */
-const LONGEST = 240;
+const MAX_PREVIEW_LENGTH = 240;
 
-export function Find({ look }: { look: LookJson }): VNode {
-  const before = finding.value?.wanted;
+export function AuditSearchForm({ look }: { look: LookJson }): VNode {
+  const before = auditSearch.value?.query;
   const [person, setPerson] = useState(before?.person ?? '');
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    const day = (field: string, later: number): string => {
+    const day = (field: string, daysLater: number): string => {
       const value = String(form.get(field));
       if (!value) return '';
       const date = new Date(`${value}T00:00`);
-      date.setDate(date.getDate() + later);
+      date.setDate(date.getDate() + daysLater);
       return date.toISOString();
     };
     const text = String(form.get('text')).trim();
@@ -60,7 +60,7 @@ export function Find({ look }: { look: LookJson }): VNode {
           <Popup label={t('find-who')} class="chip" isPlain role="dialog" button={t('find-who')}>
             {close => (
               <PersonPicker
-                withReader
+                withSelf
                 onPick={id => {
                   close();
                   setPerson(id);
@@ -82,21 +82,25 @@ export function Find({ look }: { look: LookJson }): VNode {
 
 const keyOf = ({ entry }: RecordHitJson): string => `${entry?.event?.room}/${entry?.event?.seq}`;
 
-interface FindingsProps {
+interface AuditSearchResultsProps {
   look: LookJson;
-  found: Finding;
-  talks: readonly ScopedRoomJson[];
+  found: AuditSearch;
+  conversations: readonly ScopedRoomJson[];
 }
 
-export function Findings({ look, found: { hits, state, next, until }, talks }: FindingsProps): VNode {
+export function AuditSearchResults({
+  look,
+  found: { hits, state, next, until },
+  conversations,
+}: AuditSearchResultsProps): VNode {
   const [picked, setPicked] = useState<readonly string[]>([]);
-  const names = new Map(talks.map(talk => [talk.room, nameOfTalk(talk)]));
+  const names = new Map(conversations.map(conversation => [conversation.room, conversationName(conversation)]));
   const places: MessagePlaceJson[] = picked.map(key => {
     const [room = '', seq = ''] = key.split('/');
     return { room, seq };
   });
   const pick = (key: string): void =>
-    setPicked(picked.includes(key) ? picked.filter(other => other !== key) : [...picked, key].slice(-MOST_AT_ONCE));
+    setPicked(picked.includes(key) ? picked.filter(other => other !== key) : [...picked, key].slice(-MAX_COLLECTED));
   return (
     <>
       <p class="beside spread" role="status">
@@ -109,7 +113,7 @@ export function Findings({ look, found: { hits, state, next, until }, talks }: F
               : `${t('record-hits', { hits: hits.length, more: next ? 'yes' : 'no' })} ${until ? t('searched-until', { time: zonedMoment(until) }) : ''}`}
           </span>
         )}
-        <button type="button" class="link" onClick={endFinding}>
+        <button type="button" class="link" onClick={clearAuditSearch}>
           {t('to-talks')}
         </button>
       </p>
@@ -126,7 +130,7 @@ export function Findings({ look, found: { hits, state, next, until }, talks }: F
           <Hit
             key={keyOf(hit)}
             hit={hit}
-            talk={names.get(hit.entry?.event?.room ?? '') ?? ''}
+            conversation={names.get(hit.entry?.event?.room ?? '') ?? ''}
             isPicked={picked.includes(keyOf(hit))}
             pick={() => pick(keyOf(hit))}
           />
@@ -143,20 +147,25 @@ export function Findings({ look, found: { hits, state, next, until }, talks }: F
 
 interface HitProps {
   hit: RecordHitJson;
-  talk: string;
+  conversation: string;
   isPicked: boolean;
   pick: () => void;
 }
 
-function Hit({ hit: { entry, excerpt = [] }, talk, isPicked, pick }: HitProps): VNode {
+function Hit({ hit: { entry, excerpt = [] }, conversation, isPicked, pick }: HitProps): VNode {
   const event = entry?.event ?? {};
   const { room = '', seq = '', time = '', kind, text = '' } = event;
   // A name or topic that the cluster repeated has its author in `person`.
   const sender = event.sender || event.person || '';
-  const who = nameOf(personOf(sender).value);
+  const senderName = nameOf(personOf(sender).value);
   return (
     <li>
-      <input type="checkbox" checked={isPicked} onChange={pick} aria-label={t('pick-hit', { who, seq, talk })} />
+      <input
+        type="checkbox"
+        checked={isPicked}
+        onChange={pick}
+        aria-label={t('pick-hit', { who: senderName, seq, talk: conversation })}
+      />
       <a href={`/record/talks/${room}?all=&near=${seq}`}>
         <Avatar id={sender} />
         <div>
@@ -165,7 +174,7 @@ function Hit({ hit: { entry, excerpt = [] }, talk, isPicked, pick }: HitProps): 
               <PersonName id={sender} />
             </strong>
             <span>
-              {talk} · <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
+              {conversation} · <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
             </span>
             {kind === 'scheduled' && <span class="tag">{t('audit-scheduled')}</span>}
             <TextKind event={event} />
@@ -175,7 +184,7 @@ function Hit({ hit: { entry, excerpt = [] }, talk, isPicked, pick }: HitProps): 
           <p>
             {excerpt.length
               ? excerpt.map(({ text, match }) => (match ? <mark>{text}</mark> : text))
-              : (plainText(text) || otherTextOf(event)).slice(0, LONGEST)}
+              : (plainText(text) || otherTextOf(event)).slice(0, MAX_PREVIEW_LENGTH)}
           </p>
         </div>
       </a>

@@ -3,13 +3,13 @@ import { signal } from '@preact/signals';
 import type { LookJson, RecordHitJson, SearchRecordResponseJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { messageOf } from '../room/open-room.ts';
 import { callOnce } from '../session.ts';
-import { meet } from './pages.ts';
+import { prefetchPeople } from './pages.ts';
 
 const PAGE = 50;
 /** A page may be empty without being the last. This is the maximum number of pages read to find a hit. */
-const MOST_PAGES = 10;
+const MAX_PAGES = 10;
 
-export interface Wanted {
+export interface AuditQuery {
   text: string;
   /** The sender's id. Empty means any sender. */
   person: string;
@@ -18,8 +18,8 @@ export interface Wanted {
   until: string;
 }
 
-export interface Finding {
-  wanted: Wanted;
+export interface AuditSearch {
+  query: AuditQuery;
   hits: RecordHitJson[];
   /** The next page token. Empty after the last page. */
   next: string;
@@ -28,25 +28,25 @@ export interface Finding {
   state: 'looking' | 'found' | { refused: string };
 }
 
-export const finding = signal<Finding | undefined>(undefined);
+export const auditSearch = signal<AuditSearch | undefined>(undefined);
 
-export function endFinding(): void {
-  finding.value = undefined;
+export function clearAuditSearch(): void {
+  auditSearch.value = undefined;
 }
 
-export function find(look: LookJson, wanted: Wanted): Promise<void> {
-  return read(look, { wanted, hits: [], next: '', until: 0, state: 'looking' });
+export function find(look: LookJson, query: AuditQuery): Promise<void> {
+  return read(look, { query, hits: [], next: '', until: 0, state: 'looking' });
 }
 
 /** Loads the next page of results. */
 export function findMore(look: LookJson): void {
-  const now = finding.peek();
-  if (now?.next) void read(look, { ...now, state: 'looking' });
+  const current = auditSearch.peek();
+  if (current?.next) void read(look, { ...current, state: 'looking' });
 }
 
-async function read(look: LookJson, now: Finding): Promise<void> {
-  finding.value = now;
-  const { text, person, from, until } = now.wanted;
+async function read(look: LookJson, current: AuditSearch): Promise<void> {
+  auditSearch.value = current;
+  const { text, person, from, until } = current.query;
   const search = {
     text,
     ...(person ? { senders: [person] } : {}),
@@ -55,22 +55,22 @@ async function read(look: LookJson, now: Finding): Promise<void> {
     utcOffsetMinutes: -new Date().getTimezoneOffset(),
     pageSize: PAGE,
   };
-  const isOver = (): boolean => finding.peek()?.wanted !== now.wanted;
-  const hits = [...now.hits];
-  let pageToken = now.next;
+  const isSuperseded = (): boolean => auditSearch.peek()?.query !== current.query;
+  const hits = [...current.hits];
+  let pageToken = current.next;
   try {
-    for (let page = 0; page < MOST_PAGES; page++) {
+    for (let page = 0; page < MAX_PAGES; page++) {
       const body = { look, search: { ...search, pageToken } };
-      const answer = await callOnce<SearchRecordResponseJson>('AuditService/SearchRecord', body);
-      if (isOver()) return;
-      hits.push(...(answer.hits ?? []));
-      meet(hits.map(({ entry }) => entry?.event?.sender));
-      pageToken = answer.nextPageToken ?? '';
-      const searched = Date.parse(answer.searchedUntil ?? '') || 0;
-      finding.value = { ...now, hits, next: pageToken, until: searched, state: 'found' };
-      if (!pageToken || hits.length > now.hits.length) return;
+      const response = await callOnce<SearchRecordResponseJson>('AuditService/SearchRecord', body);
+      if (isSuperseded()) return;
+      hits.push(...(response.hits ?? []));
+      prefetchPeople(hits.map(({ entry }) => entry?.event?.sender));
+      pageToken = response.nextPageToken ?? '';
+      const searched = Date.parse(response.searchedUntil ?? '') || 0;
+      auditSearch.value = { ...current, hits, next: pageToken, until: searched, state: 'found' };
+      if (!pageToken || hits.length > current.hits.length) return;
     }
   } catch (error) {
-    if (!isOver()) finding.value = { ...now, state: { refused: messageOf(error) } };
+    if (!isSuperseded()) auditSearch.value = { ...current, state: { refused: messageOf(error) } };
   }
 }

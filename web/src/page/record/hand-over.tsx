@@ -21,14 +21,14 @@ interface Options {
 }
 
 /** The router's summary of the archive. */
-interface Saved {
+interface ArchiveSummary {
   folder: string;
   filesLeftOut: number;
   /** Other places in which masked passages also appear. */
   shownElsewhere: string;
 }
 
-const FIRST: Options = { formats: ['html'], files: true, withoutNotes: false, numbers: '', firstNumber: 1 };
+const DEFAULT_OPTIONS: Options = { formats: ['html'], files: true, withoutNotes: false, numbers: '', firstNumber: 1 };
 
 /** Quotes text as a single shell word. */
 const quoted = (text: string): string => (/^[\w.,/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
@@ -58,10 +58,10 @@ function commandOf(look: LookJson, collection: string, options: Options, table: 
     case: look.case,
     reason: look.reason,
   };
-  const said = Object.entries(all).flatMap(([name, value]) =>
+  const flags = Object.entries(all).flatMap(([name, value]) =>
     value ? [value === true ? `--${name}` : `--${name} ${quoted(value)}`] : [],
   );
-  return `hansard audit export ${said.join(' ')}`;
+  return `hansard audit export ${flags.join(' ')}`;
 }
 
 /** The router decodes the file, because `File.text` reads only UTF-8 and silently replaces other bytes. */
@@ -70,25 +70,25 @@ async function base64Of(file: File): Promise<string> {
   return btoa(Array.from(bytes, byte => String.fromCharCode(byte)).join(''));
 }
 
-async function saveArchive(wanted: object): Promise<Saved> {
+async function saveArchive(body: object): Promise<ArchiveSummary> {
   const headers = { authorization: `Bearer ${await accessToken()}`, 'content-type': 'application/json' };
-  const answer = await fetch('/v1/collections/archive', { method: 'POST', headers, body: JSON.stringify(wanted) });
-  if (!answer.ok) {
-    const fault = faultOf(await answer.json().catch(() => undefined));
+  const response = await fetch('/v1/collections/archive', { method: 'POST', headers, body: JSON.stringify(body) });
+  if (!response.ok) {
+    const fault = faultOf(await response.json().catch(() => undefined));
     // Clear the reason, because the page's translations of these reasons refer to file uploads.
-    throw new Refused({ ...fault, reason: '', message: fault.message || answer.statusText });
+    throw new Refused({ ...fault, reason: '', message: fault.message || response.statusText });
   }
-  const said = (name: string): string => decodeURIComponent(answer.headers.get(`hansard-${name}`) ?? '');
-  const folder = said('folder');
-  save(await answer.blob(), `${folder}.zip`);
-  return { folder, filesLeftOut: Number(said('files-left-out')), shownElsewhere: said('shown-elsewhere') };
+  const header = (name: string): string => decodeURIComponent(response.headers.get(`hansard-${name}`) ?? '');
+  const folder = header('folder');
+  save(await response.blob(), `${folder}.zip`);
+  return { folder, filesLeftOut: Number(header('files-left-out')), shownElsewhere: header('shown-elsewhere') };
 }
 
-export function HandOver({ look, name }: { look: LookJson; name: string }): VNode {
-  const [options, setOptions] = useState(FIRST);
+export function ExportCollection({ look, name }: { look: LookJson; name: string }): VNode {
+  const [options, setOptions] = useState(DEFAULT_OPTIONS);
   const [table, setTable] = useState<File>();
   const [isBusy, setBusy] = useState(false);
-  const [saved, setSaved] = useState<Saved>();
+  const [saved, setSaved] = useState<ArchiveSummary>();
   const [fault, setFault] = useState('');
   const start = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -117,7 +117,12 @@ export function HandOver({ look, name }: { look: LookJson; name: string }): VNod
           <legend>{t('hand-over-as')}</legend>
           {FORMATS.map(format => (
             <label key={format} class="choice-line">
-              <input type="checkbox" name="format" value={format} defaultChecked={FIRST.formats.includes(format)} />
+              <input
+                type="checkbox"
+                name="format"
+                value={format}
+                defaultChecked={DEFAULT_OPTIONS.formats.includes(format)}
+              />
               {t('hand-over-format', { format })}
             </label>
           ))}
@@ -167,7 +172,7 @@ export function HandOver({ look, name }: { look: LookJson; name: string }): VNod
   );
 }
 
-function Done({ saved: { folder, filesLeftOut, shownElsewhere } }: { saved: Saved }): VNode {
+function Done({ saved: { folder, filesLeftOut, shownElsewhere } }: { saved: ArchiveSummary }): VNode {
   return (
     <>
       <p>

@@ -3,13 +3,13 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CaseJson, ExtentJson, HoldJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { dateOf } from '../../model/time.ts';
-import { readActs } from '../acts.ts';
-import { tell } from '../room/actions.ts';
+import { loadApprovalRequests } from '../acts.ts';
+import { showError } from '../room/actions.ts';
 import { personOf, request } from '../session.ts';
-import { FormDialog, refused } from '../ui/form-dialog.tsx';
+import { FormDialog, validationError } from '../ui/form-dialog.tsx';
 import { nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { ExtentFields, ExtentText, isEmptyExtent } from './extent.tsx';
 import { Head } from './head.tsx';
@@ -17,14 +17,14 @@ import { readAll } from './pages.ts';
 
 export function Holds(): VNode {
   const [holds, setHolds] = useState<HoldJson[]>();
-  const read = (): void => void readAll<HoldJson>('ListHolds', 'holds', { lifted: true }).then(setHolds, tell);
+  const read = (): void => void readAll<HoldJson>('ListHolds', 'holds', { lifted: true }).then(setHolds, showError);
   useEffect(read, []);
   if (!holds) return <Loading />;
   const lift = (id: string): void => {
     request('AuditService/LiftHold', { id }).then(() => {
-      say(t('act-asked'));
-      readActs();
-    }, tell);
+      showToast(t('act-asked'));
+      loadApprovalRequests();
+    }, showError);
   };
   return (
     <>
@@ -61,12 +61,12 @@ function NewHold({ onDone }: { onDone: () => void }): VNode {
   const [cases, setCases] = useState<CaseJson[]>([]);
   const [extent, setExtent] = useState<ExtentJson>({});
   useEffect(() => {
-    readAll<CaseJson>('ListCases', 'cases').then(all => setCases(all.filter(({ closed }) => !closed)), tell);
+    readAll<CaseJson>('ListCases', 'cases').then(all => setCases(all.filter(({ closed }) => !closed)), showError);
   }, []);
   const submit = async (form: FormData): Promise<void> => {
-    if (isEmptyExtent(extent)) throw refused('extent-empty');
+    if (isEmptyExtent(extent)) throw validationError('extent-empty');
     const [number, reason] = ['case', 'reason'].map(field => String(form.get(field) ?? '').trim());
-    if (!number) throw refused('hold-no-case');
+    if (!number) throw validationError('hold-no-case');
     await request('AuditService/PlaceHold', { case: number, reason, extent });
     setExtent({});
   };

@@ -2,24 +2,24 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RetentionJson, SetRetentionResponseJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { readActs } from '../acts.ts';
+import { loadApprovalRequests } from '../acts.ts';
 import { groupName, readGroups } from '../groups.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { request } from '../session.ts';
-import { FormDialog, refused } from '../ui/form-dialog.tsx';
+import { FormDialog, validationError } from '../ui/form-dialog.tsx';
 import { Loading } from '../ui/states.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { GroupPicker, roomName, TalkPicker } from './extent.tsx';
+import { ConversationPicker, GroupPicker, roomName } from './extent.tsx';
 import { Head } from './head.tsx';
 import { readAll } from './pages.ts';
 
 const DAY_S = 86_400;
-const MOST_DAYS = 36_500;
+const MAX_DAYS = 36_500;
 
-type Of = 'everything' | 'room' | 'group';
+type Target = 'everything' | 'room' | 'group';
 
-export function Keeping(): VNode {
+export function Retention(): VNode {
   const [rules, setRules] = useState<RetentionJson[]>();
   const read = async (): Promise<void> => {
     const [found] = await Promise.all([
@@ -28,15 +28,15 @@ export function Keeping(): VNode {
     ]);
     setRules(found);
   };
-  const again = (): void => void read().catch(tell);
-  useEffect(again, []);
+  const reload = (): void => void read().catch(showError);
+  useEffect(reload, []);
   if (!rules) return <Loading />;
-  const clear = ({ keep: _, ...of }: RetentionJson): void => void set(of, true).then(again, tell);
+  const clear = ({ keep: _, ...target }: RetentionJson): void => void set(target, true).then(reload, showError);
   const hasDefault = rules.some(({ everything }) => everything);
   return (
     <>
       <Head text={t('keeping-text')}>
-        <NewRule onDone={again} />
+        <NewRule onDone={reload} />
       </Head>
       <ul class="lines">
         {!hasDefault && (
@@ -51,7 +51,7 @@ export function Keeping(): VNode {
           <li key={rule.room ?? rule.group ?? ''}>
             <div>
               <strong>{nameOfRule(rule)}</strong>
-              <small>{keptFor(rule.keep)}</small>
+              <small>{describePeriod(rule.keep)}</small>
             </div>
             <button type="button" class="link" onClick={() => clear(rule)}>
               {t('take-away')}
@@ -63,7 +63,7 @@ export function Keeping(): VNode {
   );
 }
 
-function keptFor(keep: string | undefined): string {
+function describePeriod(keep: string | undefined): string {
   if (!keep) return t('keep-ever');
   const days = Math.round((Number.parseFloat(keep) / DAY_S) * 10) / 10;
   return days < 1 ? t('keep-short') : t('keep-days', { days });
@@ -78,29 +78,29 @@ function nameOfRule({ room, group }: RetentionJson): string {
 async function set(retention: RetentionJson, clear = false): Promise<void> {
   const { act } = await request<SetRetentionResponseJson>('AuditService/SetRetention', { retention, clear });
   if (!act) return;
-  say(t('act-asked'));
-  readActs();
+  showToast(t('act-asked'));
+  loadApprovalRequests();
 }
 
 function NewRule({ onDone }: { onDone: () => void }): VNode {
-  const [of, setOf] = useState<Of>('everything');
+  const [target, setTarget] = useState<Target>('everything');
   const [id, setId] = useState('');
   const submit = (form: FormData): Promise<void> => {
-    if (of !== 'everything' && !id) throw refused('keep-nothing');
+    if (target !== 'everything' && !id) throw validationError('keep-nothing');
     const days = Number(form.get('days'));
     const keep = days ? { keep: `${days * DAY_S}s` } : {};
-    return set({ ...(of === 'everything' ? { everything: true } : { [of]: id }), ...keep });
+    return set({ ...(target === 'everything' ? { everything: true } : { [target]: id }), ...keep });
   };
-  const Picker = of === 'room' ? TalkPicker : GroupPicker;
+  const Picker = target === 'room' ? ConversationPicker : GroupPicker;
   return (
     <FormDialog title={t('new-rule')} action={t('save')} isPrimary submit={submit} onDone={onDone}>
       <label>
         {t('keep-what')}
         <select
-          value={of}
+          value={target}
           onChange={event => {
             setId('');
-            setOf(event.currentTarget.value as Of);
+            setTarget(event.currentTarget.value as Target);
           }}
         >
           <option value="everything">{t('keep-everything')}</option>
@@ -108,17 +108,17 @@ function NewRule({ onDone }: { onDone: () => void }): VNode {
           <option value="group">{t('keep-one-group')}</option>
         </select>
       </label>
-      {of !== 'everything' &&
+      {target !== 'everything' &&
         (id ? (
           <button type="button" class="chip chosen" title={t('take-away')} onClick={() => setId('')}>
-            {of === 'room' ? roomName(id) : groupName(id)}
+            {target === 'room' ? roomName(id) : groupName(id)}
           </button>
         ) : (
           <Picker onPick={setId} />
         ))}
       <label>
         {t('keep-how-long')}
-        <input name="days" type="number" min={1} max={MOST_DAYS} placeholder={t('keep-ever')} />
+        <input name="days" type="number" min={1} max={MAX_DAYS} placeholder={t('keep-ever')} />
         <small>{t('keep-hint')}</small>
       </label>
     </FormDialog>

@@ -4,25 +4,25 @@ import { Eye } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CaseJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { endFinding } from './finding.ts';
+import { clearAuditSearch } from './finding.ts';
 import { readAll } from './pages.ts';
 
-const looking = signal<LookJson | undefined>(undefined);
+const currentAccess = signal<LookJson | undefined>(undefined);
 
 /** Ends the access, and discards the search results that were obtained under it. */
 function end(): void {
-  looking.value = undefined;
-  endFinding();
+  currentAccess.value = undefined;
+  clearAuditSearch();
 }
 
 /** Renders its children once the auditor has given a case and a reason. */
-export function ForLook({ children }: { children: (look: LookJson) => ComponentChildren }): VNode {
-  const look = looking.value;
-  if (!look) return <Why />;
+export function WithAuditedAccess({ children }: { children: (look: LookJson) => ComponentChildren }): VNode {
+  const look = currentAccess.value;
+  if (!look) return <AccessForm />;
   return (
     <>
       <p class="looking">
@@ -37,17 +37,17 @@ export function ForLook({ children }: { children: (look: LookJson) => ComponentC
   );
 }
 
-function Why(): VNode {
+function AccessForm(): VNode {
   const [cases, setCases] = useState<CaseJson[]>();
   useEffect(() => {
-    readAll<CaseJson>('ListCases', 'cases').then(all => setCases(all.filter(({ closed }) => !closed)), tell);
+    readAll<CaseJson>('ListCases', 'cases').then(all => setCases(all.filter(({ closed }) => !closed)), showError);
   }, []);
   if (!cases) return <Loading />;
   if (!cases.length) return <Empty title={t('no-case')} text={t('no-case-text')} />;
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
-    looking.value = { case: String(form.get('case')), reason: String(form.get('reason')).trim() };
+    currentAccess.value = { case: String(form.get('case')), reason: String(form.get('reason')).trim() };
   };
   return (
     <form class="fields why-look" onSubmit={submit}>

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListDeedsResponseJson, RecordDeedJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { withNames, withoutRepeats } from '../../model/deeds.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { call, personOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { nameOf } from '../ui/name.ts';
@@ -11,41 +11,41 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { roomName, useRoomNames } from './extent.tsx';
 import { Head } from './head.tsx';
-import { meet } from './pages.ts';
+import { prefetchPeople } from './pages.ts';
 import { zonedMoment } from './zoned.ts';
 
 const PAGE = 100;
 /** A page may be empty without being the last. */
-const MOST_PAGES = 10;
+const MAX_PAGES = 10;
 
 function nameOfPerson(id: string): string | undefined {
   const person = personOf(id).value;
   return person && nameOf(person);
 }
 
-export function Looks(): VNode {
-  const [deeds, setDeeds] = useState<RecordDeedJson[]>();
+export function AuditEvents(): VNode {
+  const [events, setEvents] = useState<RecordDeedJson[]>();
   const [next, setNext] = useState('');
-  const [wanted, want] = useState('');
+  const [caseFilter, setCaseFilter] = useState('');
   const read = async (from: string): Promise<void> => {
     const found: RecordDeedJson[] = [];
     let pageToken = from;
-    for (let page = 0; page < MOST_PAGES && (!page || (pageToken && !found.length)); page++) {
-      const body = { case: wanted, pageSize: PAGE, pageToken };
-      const answer = await call<ListDeedsResponseJson>('AuditService/ListDeeds', body);
-      found.push(...(answer.deeds ?? []));
-      pageToken = answer.nextPageToken ?? '';
+    for (let page = 0; page < MAX_PAGES && (!page || (pageToken && !found.length)); page++) {
+      const body = { case: caseFilter, pageSize: PAGE, pageToken };
+      const response = await call<ListDeedsResponseJson>('AuditService/ListDeeds', body);
+      found.push(...(response.deeds ?? []));
+      pageToken = response.nextPageToken ?? '';
     }
-    meet(found.map(({ person }) => person));
-    setDeeds(before => (from ? [...(before ?? []), ...found] : found));
+    prefetchPeople(found.map(({ person }) => person));
+    setEvents(before => (from ? [...(before ?? []), ...found] : found));
     setNext(pageToken);
   };
   useEffect(() => {
-    const soon = setTimeout(() => void read('').catch(tell), deeds ? 300 : 0);
-    return () => clearTimeout(soon);
-  }, [wanted]);
-  useRoomNames([...new Set(deeds?.flatMap(({ room }) => room || []))]);
-  if (!deeds) return <Loading />;
+    const timer = setTimeout(() => void read('').catch(showError), events ? 300 : 0);
+    return () => clearTimeout(timer);
+  }, [caseFilter]);
+  useRoomNames([...new Set(events?.flatMap(({ room }) => room || []))]);
+  if (!events) return <Loading />;
   return (
     <>
       <Head text={t('looks-text')}>
@@ -54,12 +54,12 @@ export function Looks(): VNode {
           class="narrow"
           aria-label={t('only-case')}
           placeholder={t('only-case')}
-          value={wanted}
-          onInput={event => want(event.currentTarget.value.trim())}
+          value={caseFilter}
+          onInput={event => setCaseFilter(event.currentTarget.value.trim())}
         />
       </Head>
       <ul class="lines">
-        {withoutRepeats(deeds).map(
+        {withoutRepeats(events).map(
           ({ index, time = '', kind = '', person = '', case: number, reason, room, what = '' }) => (
             <li key={index}>
               <Avatar id={person} />
@@ -83,9 +83,9 @@ export function Looks(): VNode {
           ),
         )}
       </ul>
-      {!deeds.length && <Empty title={t('nothing-found')} />}
+      {!events.length && <Empty title={t('nothing-found')} />}
       {next && (
-        <button type="button" class="button" onClick={() => void read(next).catch(tell)}>
+        <button type="button" class="button" onClick={() => void read(next).catch(showError)}>
           {t('older')}
         </button>
       )}

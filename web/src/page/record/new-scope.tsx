@@ -2,33 +2,33 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ExtentJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { readActs } from '../acts.ts';
+import { loadApprovalRequests } from '../acts.ts';
 import { personOf, request } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
-import { FormDialog, refused } from '../ui/form-dialog.tsx';
+import { FormDialog, validationError } from '../ui/form-dialog.tsx';
 import { nameOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { ExtentFields, isEmptyExtent } from './extent.tsx';
 
 const DAY_MS = 86_400_000;
-const LIVES = [7, 30, 90, 365];
+const DURATION_DAYS = [7, 30, 90, 365];
 
 /** Requests a scope for an auditor in a case. It takes effect after a second person's approval. */
 export function NewScope({ number, onDone }: { number: string; onDone: () => void }): VNode {
   const [auditor, setAuditor] = useState('');
   const [extent, setExtent] = useState<ExtentJson>({});
   const submit = async (form: FormData): Promise<void> => {
-    if (!auditor) throw refused('scope-nobody');
-    if (isEmptyExtent(extent)) throw refused('extent-empty');
+    if (!auditor) throw validationError('scope-nobody');
+    if (isEmptyExtent(extent)) throw validationError('extent-empty');
     const ends = new Date(clusterNow() + Number(form.get('days')) * DAY_MS).toISOString();
     const exportsDirect = form.has('direct');
     await request('AuditService/AskScope', { case: number, auditor, extent, ends, exportsDirect });
     setAuditor('');
     setExtent({});
-    say(t('act-asked'));
-    readActs();
+    showToast(t('act-asked'));
+    loadApprovalRequests();
   };
   return (
     <FormDialog title={t('ask-scope')} action={t('ask')} submit={submit} onDone={onDone}>
@@ -47,7 +47,7 @@ export function NewScope({ number, onDone }: { number: string; onDone: () => voi
       <label>
         {t('scope-life')}
         <select name="days">
-          {LIVES.map(days => (
+          {DURATION_DAYS.map(days => (
             <option key={days} value={days} selected={days === 30}>
               {t('days', { days })}
             </option>

@@ -3,8 +3,8 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { AcceptanceJson, GetNoticeResponseJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { dateOf } from '../../model/time.ts';
-import { everybody } from '../directory.ts';
-import { tell } from '../room/actions.ts';
+import { allPeople } from '../directory.ts';
+import { showError } from '../room/actions.ts';
 import { call, personOf, request } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { FormDialog } from '../ui/form-dialog.tsx';
@@ -28,21 +28,21 @@ export function NoticePage(): VNode {
     const [{ notice }, all, people] = await Promise.all([
       call<GetNoticeResponseJson>('AuditService/GetNotice', {}),
       readAll<AcceptanceJson>('ListAcceptances', 'acceptances'),
-      everybody(),
+      allPeople(),
     ]);
     const accepted = all.filter(({ version }) => notice && version === notice.version);
     const done = new Set(accepted.map(({ person }) => person));
-    const asked = people.filter(({ id, bot, inactive }) => !bot && !inactive && !done.has(id));
-    setFound({ notice, accepted, missing: asked.map(({ id = '' }) => id) });
+    const pending = people.filter(({ id, bot, inactive }) => !bot && !inactive && !done.has(id));
+    setFound({ notice, accepted, missing: pending.map(({ id = '' }) => id) });
   };
-  const again = (): void => void read().catch(tell);
-  useEffect(again, []);
+  const reload = (): void => void read().catch(showError);
+  useEffect(reload, []);
   if (!found) return <Loading />;
   const { notice, accepted, missing } = found;
   return (
     <>
       <Head text={t('notice-text')}>
-        <NewNotice text={notice?.text ?? ''} onDone={again} />
+        <NewNotice text={notice?.text ?? ''} onDone={reload} />
       </Head>
       {notice && (
         <>
@@ -68,14 +68,14 @@ export function NoticePage(): VNode {
 }
 
 /** The maximum number of names listed. Further users are only counted. */
-const MOST = 200;
+const MAX_LISTED = 200;
 
 function People({ title, people }: { title: string; people: [id: string, note: string][] }): VNode {
   return (
     <details class="acceptances">
       <summary>{title}</summary>
       <ul class="people">
-        {people.slice(0, MOST).map(([id, note]) => (
+        {people.slice(0, MAX_LISTED).map(([id, note]) => (
           <li key={id}>
             <Avatar id={id} size="s" />
             <span class="name">
@@ -85,7 +85,7 @@ function People({ title, people }: { title: string; people: [id: string, note: s
           </li>
         ))}
       </ul>
-      {people.length > MOST && <p class="quiet">{t('and-more', { people: people.length - MOST })}</p>}
+      {people.length > MAX_LISTED && <p class="quiet">{t('and-more', { people: people.length - MAX_LISTED })}</p>}
     </details>
   );
 }

@@ -3,7 +3,7 @@ import { CircleAlert, CircleCheck } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GetCheckpointsResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
-import { type Checked, check, type History, known, silent } from '../../model/proof.ts';
+import { type CheckResult, check, type History, knownSizes, missingLogs } from '../../model/proof.ts';
 import { dateOf, numberOf } from '../../model/time.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call } from '../session.ts';
@@ -14,15 +14,15 @@ import { Head } from './head.tsx';
 import { zonedMoment, zonedTime } from './zoned.ts';
 
 /** Kept across sign-outs: it holds no message content, and an older checkpoint proves more. */
-const KEPT = 'hansard.checkpoints';
+const STORAGE_KEY = 'hansard.checkpoints';
 /** Retry, because a router may lag briefly, and a shard's new leader must first collect signatures. */
 const TRIES = 10;
-const AGAIN_MS = 1000;
-const PASSING = new Set(['unsigned', 'older', 'silent']);
+const RETRY_MS = 1000;
+const TRANSIENT_FAULTS = new Set(['unsigned', 'older', 'silent']);
 /** The shard id of `meta`, whose audit log covers users, permissions and nodes. */
 const META = '0'.repeat(32);
 
-interface Part extends Checked {
+interface Part extends CheckResult {
   /** The time of the checkpoint. It is old if the shard has had no entries since. */
   made: number;
 }
@@ -32,42 +32,42 @@ interface Found {
   at: number;
 }
 
-function remembered(): History {
+function loadHistory(): History {
   try {
-    return JSON.parse(localStorage.getItem(KEPT) ?? '') as History;
+    return JSON.parse(localStorage.getItem(STORAGE_KEY) ?? '') as History;
   } catch {
     return { seen: {}, keys: [] };
   }
 }
 
-async function look(): Promise<Found> {
-  for (let left = TRIES; ; left--) {
-    const history = remembered();
-    const body = { known: known(history) };
+async function verify(): Promise<Found> {
+  for (let triesLeft = TRIES; ; triesLeft--) {
+    const history = loadHistory();
+    const body = { known: knownSizes(history) };
     const { checkpoints = [] } = await call<GetCheckpointsResponseJson>('ClusterService/GetCheckpoints', body);
     const at = Date.now();
     const parts: Part[] = [];
     for (const { note = '', voters = [], consistency = [], made = '' } of checkpoints) {
       parts.push({ ...(await check(history, { note, voters, consistency }, at)), made: Date.parse(made) || 0 });
     }
-    parts.push(...silent(history, parts).map(part => ({ ...part, made: 0 })));
-    if (left > 1 && parts.some(({ fault = '' }) => PASSING.has(fault))) {
-      await new Promise(resolve => setTimeout(resolve, AGAIN_MS));
+    parts.push(...missingLogs(history, parts).map(part => ({ ...part, made: 0 })));
+    if (triesLeft > 1 && parts.some(({ fault = '' }) => TRANSIENT_FAULTS.has(fault))) {
+      await new Promise(resolve => setTimeout(resolve, RETRY_MS));
       continue;
     }
-    localStorage.setItem(KEPT, JSON.stringify(history));
+    localStorage.setItem(STORAGE_KEY, JSON.stringify(history));
     return { parts: parts.sort((a, b) => shardOf(a).localeCompare(shardOf(b))), at };
   }
 }
 
-const shardOf = ({ log }: Checked): string => log.split('/')[2] ?? '';
+const shardOf = ({ log }: CheckResult): string => log.split('/')[2] ?? '';
 
 export function Proofs(): VNode {
   const [found, setFound] = useState<Found>();
   const [fault, setFault] = useState('');
   const read = (): void => {
     setFound(undefined);
-    look().then(setFound, error => setFault(error instanceof DOMException ? t('proof-cannot') : messageOf(error)));
+    verify().then(setFound, error => setFault(error instanceof DOMException ? t('proof-cannot') : messageOf(error)));
   };
   useEffect(() => {
     // Browsers provide Web Crypto only in secure contexts.
@@ -76,8 +76,8 @@ export function Proofs(): VNode {
   }, []);
   if (fault) return <Empty title={t('proof-unchecked')} text={fault} />;
   if (!found) return <Loading />;
-  const anew = (): void => {
-    localStorage.removeItem(KEPT);
+  const reset = (): void => {
+    localStorage.removeItem(STORAGE_KEY);
     read();
   };
   return (
@@ -87,7 +87,7 @@ export function Proofs(): VNode {
           {t('proof-again')}
         </button>
       </Head>
-      <Verdict found={found} anew={anew} />
+      <Verdict found={found} reset={reset} />
       <Parts parts={found.parts} />
       <p class="quiet">
         {t('proof-others')} <code>hansard audit verify</code>
@@ -96,11 +96,11 @@ export function Proofs(): VNode {
   );
 }
 
-function Verdict({ found: { parts, at }, anew }: { found: Found; anew: () => void }): VNode {
-  const wrong = parts.filter(({ fault }) => fault);
+function Verdict({ found: { parts, at }, reset }: { found: Found; reset: () => void }): VNode {
+  const faulty = parts.filter(({ fault }) => fault);
   const entries = numberOf(parts.reduce((sum, part) => sum + part.entries, 0));
   const since = Math.min(...parts.map(part => part.since));
-  const isBad = wrong.length > 0 || !parts.length;
+  const isBad = faulty.length > 0 || !parts.length;
   return (
     <section class={isBad ? 'health bad' : 'health'} role="status">
       <Icon of={isBad ? CircleAlert : CircleCheck} size={24} />
@@ -108,7 +108,7 @@ function Verdict({ found: { parts, at }, anew }: { found: Found; anew: () => voi
         <h2>{t(isBad ? 'proof-bad' : 'proof-good')}</h2>
         {isBad ? (
           <ul>
-            {wrong.map(part => (
+            {faulty.map(part => (
               <li key={part.log}>
                 {t('proof-fault', {
                   fault: part.fault ?? '',
@@ -126,8 +126,8 @@ function Verdict({ found: { parts, at }, anew }: { found: Found; anew: () => voi
             {since < at ? t('proof-since', { day: dateOf(since) }) : t('proof-first')}
           </p>
         )}
-        {wrong.some(({ fault }) => fault === 'other') && (
-          <button type="button" class="button" onClick={anew}>
+        {faulty.some(({ fault }) => fault === 'other') && (
+          <button type="button" class="button" onClick={reset}>
             {t('proof-anew')}
           </button>
         )}
@@ -136,7 +136,7 @@ function Verdict({ found: { parts, at }, anew }: { found: Found; anew: () => voi
   );
 }
 
-function nameOfPart(part: Checked, parts: readonly Checked[]): string {
+function nameOfPart(part: CheckResult, parts: readonly CheckResult[]): string {
   const shard = shardOf(part);
   if (shard === META) return t('proof-meta');
   const rooms = parts.filter(other => shardOf(other) !== META);

@@ -3,8 +3,8 @@ import { ShieldAlert, ShieldQuestionMark } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { QuarantinedFileJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { sizeOf } from '../../model/size.ts';
-import { tell } from '../room/actions.ts';
+import { formatSize } from '../../model/size.ts';
+import { showError } from '../room/actions.ts';
 import { personOf, request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -13,25 +13,25 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { RoomName } from './extent.tsx';
 import { Head } from './head.tsx';
-import { meet, readAll } from './pages.ts';
+import { prefetchPeople, readAll } from './pages.ts';
 import { zonedMoment } from './zoned.ts';
 
 export function Quarantine(): VNode {
   const [files, setFiles] = useState<QuarantinedFileJson[]>();
   const read = async (): Promise<void> => {
     const found = await readAll<QuarantinedFileJson>('ListQuarantine', 'files');
-    meet(found.map(({ sender }) => sender));
+    prefetchPeople(found.map(({ sender }) => sender));
     setFiles(found.sort((a, b) => Date.parse(b.sent ?? '') - Date.parse(a.sent ?? '')));
   };
-  const again = (): void => void read().catch(tell);
-  useEffect(again, []);
+  const reload = (): void => void read().catch(showError);
+  useEffect(reload, []);
   if (!files) return <Loading />;
   return (
     <>
       <Head text={t('quarantine-text')} />
       <ul class="lines">
-        {files.map(one => (
-          <Line key={`${one.room}/${one.seq}/${one.file}`} one={one} onDone={again} />
+        {files.map(item => (
+          <Line key={`${item.room}/${item.seq}/${item.file}`} item={item} onDone={reload} />
         ))}
       </ul>
       {!files.length && <Empty title={t('no-quarantine')} />}
@@ -39,8 +39,8 @@ export function Quarantine(): VNode {
   );
 }
 
-function Line({ one, onDone }: { one: QuarantinedFileJson; onDone: () => void }): VNode {
-  const { room = '', seq, file, what = {}, sender = '', sent = '', verdict = {} } = one;
+function Line({ item, onDone }: { item: QuarantinedFileJson; onDone: () => void }): VNode {
+  const { room = '', seq, file, what = {}, sender = '', sent = '', verdict = {} } = item;
   const isInfected = verdict.state === 'FILE_STATE_INFECTED';
   const release = (form: FormData): Promise<unknown> =>
     request('AuditService/ReleaseFile', { room, seq, file, reason: String(form.get('reason')).trim() });
@@ -52,7 +52,7 @@ function Line({ one, onDone }: { one: QuarantinedFileJson; onDone: () => void })
         <span class={isInfected ? 'tag gone' : 'tag'}>{t('quarantine-state', { state: verdict.state ?? '' })}</span>
         <small>
           {nameOf(personOf(sender).value)} · <RoomName id={room} /> · {zonedMoment(Date.parse(sent))} ·{' '}
-          {sizeOf(Number(what.bytes ?? 0))}
+          {formatSize(Number(what.bytes ?? 0))}
         </small>
         <small>{[verdict.found, verdict.scanner].filter(Boolean).join(' · ')}</small>
       </div>

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ListTalkResponseJson, LookJson, NameChangeJson } from '../../gen/hansard/v1/audit_pb.ts';
 import type { EventJson } from '../../shared/news.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { call, personOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
@@ -34,8 +34,8 @@ async function namesOf(people: string[]): Promise<NameChangeJson[]> {
 }
 
 async function read(look: LookJson, room: string, { seq = '0', time = '', sender }: EventJson): Promise<Found> {
-  const wanted = { look, room, beforeSeq: String(Number(seq) + 1), pageSize: 1, at: time, withPeople: true };
-  const { people = [], peopleCount = '0' } = await call<ListTalkResponseJson>('AuditService/ListTalk', wanted);
+  const body = { look, room, beforeSeq: String(Number(seq) + 1), pageSize: 1, at: time, withPeople: true };
+  const { people = [], peopleCount = '0' } = await call<ListTalkResponseJson>('AuditService/ListTalk', body);
   const ids = people.map(({ person = '' }) => person).filter(id => id !== sender);
   const names = Map.groupBy(await namesOf(ids), ({ person }) => person);
   const nameThen = (id: string): string | undefined => {
@@ -52,7 +52,7 @@ export function Readers({ look, room, event }: { look: LookJson; room: string; e
   if (event.kind === 'scheduled') return null;
   if (!found) {
     return (
-      <button type="button" class="link" onClick={() => void read(look, room, event).then(setFound, tell)}>
+      <button type="button" class="link" onClick={() => void read(look, room, event).then(setFound, showError)}>
         {t('readers')}
       </button>
     );

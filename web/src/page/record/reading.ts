@@ -4,7 +4,7 @@ import type { ListTalkResponseJson, LookJson, ParticipantJson, TalkEntryJson } f
 import type { GapJson } from '../../shared/news.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call } from '../session.ts';
-import { meet } from './pages.ts';
+import { prefetchPeople } from './pages.ts';
 
 const PAGE = 200;
 /** Greater than every seq. */
@@ -31,7 +31,7 @@ export interface Reading {
   peopleCount: number;
 }
 
-export interface Talk {
+export interface Conversation {
   reading: Reading | undefined;
   /** The error message, if loading failed. */
   fault: string;
@@ -39,43 +39,46 @@ export interface Talk {
   newer(): void;
 }
 
-export function useTalk(look: LookJson, room: string, { at, asWritten, near }: View): Talk {
+export function useConversation(look: LookJson, room: string, { at, asWritten, near }: View): Conversation {
   const [reading, setReading] = useState<Reading>();
   const [fault, setFault] = useState('');
   const read = async (place: object, withPeople = false): Promise<ListTalkResponseJson> => {
     const body = { look, room, asWritten, ...(at ? { at } : {}), pageSize: PAGE, withPeople, ...place };
     const page = await call<ListTalkResponseJson>('AuditService/ListTalk', body);
     const { entries = [], people = [] } = page;
-    meet([...entries.flatMap(({ event }) => [event?.sender, event?.person]), ...people.map(({ person }) => person)]);
+    prefetchPeople([
+      ...entries.flatMap(({ event }) => [event?.sender, event?.person]),
+      ...people.map(({ person }) => person),
+    ]);
     return page;
   };
   const begin = async (): Promise<Reading> => {
     const page = await read({ beforeSeq: near ? String(near + PAGE / 2) : END }, true);
     const { entries = [], gaps = [], people = [], peopleCount = '0', headSeq = '0' } = page;
-    return { entries, gaps, people, ...ends(page), head: Number(headSeq), peopleCount: Number(peopleCount) };
+    return { entries, gaps, people, ...rangeOf(page), head: Number(headSeq), peopleCount: Number(peopleCount) };
   };
-  const more = async (now: Reading, isNewer: boolean): Promise<Reading> => {
-    const page = await read(isNewer ? { afterSeq: String(now.to) } : { beforeSeq: String(now.from) });
+  const more = async (current: Reading, isNewer: boolean): Promise<Reading> => {
+    const page = await read(isNewer ? { afterSeq: String(current.to) } : { beforeSeq: String(current.from) });
     const { entries = [], gaps = [] } = page;
-    const { from, to } = ends(page);
+    const { from, to } = rangeOf(page);
     return {
-      ...now,
-      entries: isNewer ? [...now.entries, ...entries] : [...entries, ...now.entries],
-      gaps: [...now.gaps, ...gaps],
-      from: isNewer ? now.from : from,
-      to: isNewer ? to || now.head : now.to,
+      ...current,
+      entries: isNewer ? [...current.entries, ...entries] : [...entries, ...current.entries],
+      gaps: [...current.gaps, ...gaps],
+      from: isNewer ? current.from : from,
+      to: isNewer ? to || current.head : current.to,
     };
   };
   const failed = (error: unknown): void => setFault(messageOf(error));
   useEffect(() => {
-    let isWanted = true;
+    let isCurrent = true;
     setFault('');
     begin().then(
-      found => isWanted && setReading(found),
-      error => isWanted && failed(error),
+      found => isCurrent && setReading(found),
+      error => isCurrent && failed(error),
     );
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [look, room, at, asWritten, near]);
   return {
@@ -87,7 +90,7 @@ export function useTalk(look: LookJson, room: string, { at, asWritten, near }: V
 }
 
 /** Returns a page's seq range. An empty page means the start of the conversation. */
-const ends = ({ fromSeq = '0', toSeq = '0' }: ListTalkResponseJson): { from: number; to: number } => ({
+const rangeOf = ({ fromSeq = '0', toSeq = '0' }: ListTalkResponseJson): { from: number; to: number } => ({
   from: Number(fromSeq) || 1,
   to: Number(toSeq),
 });

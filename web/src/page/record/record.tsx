@@ -6,58 +6,58 @@ import { useEffect, useRef } from 'preact/hooks';
 import { route } from '../route.ts';
 import { isOfficer } from '../server.ts';
 import { Page } from '../ui/page.tsx';
-import { learnWords, t } from '../words.ts';
+import { loadTranslations, t } from '../words.ts';
 import { Cases } from './cases.tsx';
 import { Collections } from './collections.tsx';
 import { Holds } from './holds.tsx';
-import { Keeping } from './keeping.tsx';
-import { Looks } from './looks.tsx';
+import { Retention } from './keeping.tsx';
+import { AuditEvents } from './looks.tsx';
 import { NoticePage } from './notice-page.tsx';
 import { Proofs } from './proofs.tsx';
 import { Quarantine } from './quarantine.tsx';
 import { Reviews } from './reviews.tsx';
-import { Talk } from './talk.tsx';
-import { Talks } from './talks.tsx';
+import { Conversation } from './talk.tsx';
+import { Conversations } from './talks.tsx';
 
-await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
 /** `name` is the second segment of the URL. The first tab that the user may see is the fallback. */
 const TABS: { name: string; forOfficers: boolean; page: () => VNode }[] = [
-  { name: 'talks', forOfficers: false, page: () => <Talks /> },
+  { name: 'talks', forOfficers: false, page: () => <Conversations /> },
   { name: 'collections', forOfficers: false, page: () => <Collections /> },
   { name: 'reviews', forOfficers: false, page: () => <Reviews /> },
   { name: 'cases', forOfficers: false, page: () => <Cases /> },
   { name: 'proofs', forOfficers: false, page: () => <Proofs /> },
   { name: 'holds', forOfficers: true, page: () => <Holds /> },
-  { name: 'keeping', forOfficers: true, page: () => <Keeping /> },
+  { name: 'keeping', forOfficers: true, page: () => <Retention /> },
   { name: 'quarantine', forOfficers: true, page: () => <Quarantine /> },
-  { name: 'looks', forOfficers: true, page: () => <Looks /> },
+  { name: 'looks', forOfficers: true, page: () => <AuditEvents /> },
   { name: 'notice', forOfficers: true, page: () => <NoticePage /> },
 ];
 
 export function Record(): VNode {
-  const [, wanted = isOfficer.value ? 'cases' : 'talks', room] = route();
-  if (wanted === 'talks' && room) return <Talk key={room} room={room} />;
+  const [, requested = isOfficer.value ? 'cases' : 'talks', room] = route();
+  if (requested === 'talks' && room) return <Conversation key={room} room={room} />;
   const tabs = TABS.filter(({ forOfficers }) => isOfficer.value || !forOfficers);
-  const now = tabs.find(({ name }) => name === wanted) ?? tabs[0];
+  const current = tabs.find(({ name }) => name === requested) ?? tabs[0];
   return (
     <Page title={t('record')}>
-      <Tabs names={tabs.map(({ name }) => name)} now={now?.name ?? ''} />
-      {now?.page()}
+      <Tabs names={tabs.map(({ name }) => name)} current={current?.name ?? ''} />
+      {current?.page()}
     </Page>
   );
 }
 
-function Tabs({ names, now }: { names: string[]; now: string }): VNode {
+function Tabs({ names, current }: { names: string[]; current: string }): VNode {
   const nav = useRef<HTMLElement>(null);
   // On a phone, the current tab may be scrolled out of view.
   useEffect(() => {
     nav.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' });
-  }, [now]);
+  }, [current]);
   return (
     <nav ref={nav} class="tabs" aria-label={t('record')}>
       {names.map(name => (
-        <a key={name} href={`/record/${name}`} aria-current={name === now ? 'page' : undefined}>
+        <a key={name} href={`/record/${name}`} aria-current={name === current ? 'page' : undefined}>
           {t(`tab-${name}`)}
         </a>
       ))}

@@ -7,7 +7,7 @@ import type {
   ReviewDecisionJson,
   ReviewItemJson,
 } from '../../gen/hansard/v1/audit_pb.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, personOf, request } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
@@ -16,38 +16,38 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { RoomName } from './extent.tsx';
-import { ForLook } from './look.tsx';
-import { meet } from './pages.ts';
+import { WithAuditedAccess } from './look.tsx';
+import { prefetchPeople } from './pages.ts';
 import { zonedMoment } from './zoned.ts';
 
 const PAGE = 50;
 /** A page may be empty without being the last. */
-const MOST_PAGES = 20;
+const MAX_PAGES = 20;
 const HELD = 'REVIEW_REASON_HELD';
 
 export function Reviews(): VNode {
   const [isDecided, setDecided] = useState(false);
   return (
-    <ForLook>
+    <WithAuditedAccess>
       {look => (
         <>
           <div class="chips">
-            {[false, true].map(one => (
+            {[false, true].map(decided => (
               <button
-                key={String(one)}
+                key={String(decided)}
                 type="button"
                 class="chip"
-                aria-pressed={one === isDecided}
-                onClick={() => setDecided(one)}
+                aria-pressed={decided === isDecided}
+                onClick={() => setDecided(decided)}
               >
-                {t(one ? 'reviews-decided' : 'reviews-waiting')}
+                {t(decided ? 'reviews-decided' : 'reviews-waiting')}
               </button>
             ))}
           </div>
           <Queue key={String(isDecided)} look={look} isDecided={isDecided} />
         </>
       )}
-    </ForLook>
+    </WithAuditedAccess>
   );
 }
 
@@ -57,19 +57,19 @@ function Queue({ look, isDecided }: { look: LookJson; isDecided: boolean }): VNo
   const read = async (from: string): Promise<void> => {
     const found: ReviewItemJson[] = [];
     let pageToken = from;
-    for (let page = 0; page < MOST_PAGES && (!page || (pageToken && found.length < PAGE)); page++) {
+    for (let page = 0; page < MAX_PAGES && (!page || (pageToken && found.length < PAGE)); page++) {
       const body = { look, decided: isDecided, pageSize: PAGE, pageToken };
-      const answer = await call<ListReviewsResponseJson>('AuditService/ListReviews', body);
-      found.push(...(answer.items ?? []));
-      pageToken = answer.nextPageToken ?? '';
+      const response = await call<ListReviewsResponseJson>('AuditService/ListReviews', body);
+      found.push(...(response.items ?? []));
+      pageToken = response.nextPageToken ?? '';
     }
-    meet(found.flatMap(({ writer, peer, decidedBy }) => [writer, peer, decidedBy]));
+    prefetchPeople(found.flatMap(({ writer, peer, decidedBy }) => [writer, peer, decidedBy]));
     // Held messages are more urgent than messages that were already delivered.
     if (!isDecided) found.sort((a, b) => Number(b.reason === HELD) - Number(a.reason === HELD));
     setItems(before => (from ? [...(before ?? []), ...found] : found));
     setNext(pageToken);
   };
-  useEffect(() => void read('').catch(tell), [look]);
+  useEffect(() => void read('').catch(showError), [look]);
   if (!items) return <Loading />;
   const done = (id: string | undefined): void => setItems(items.filter(item => item.id !== id));
   return (
@@ -81,7 +81,7 @@ function Queue({ look, isDecided }: { look: LookJson; isDecided: boolean }): VNo
       </ul>
       {!items.length && !next && <Empty title={t('no-reviews')} text={isDecided ? '' : t('no-reviews-text')} />}
       {next && (
-        <button type="button" class="button" onClick={() => void read(next).catch(tell)}>
+        <button type="button" class="button" onClick={() => void read(next).catch(showError)}>
           {t('more-found')}
         </button>
       )}
@@ -162,9 +162,9 @@ function Decide({
   const decide = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const decision = (event.submitter as HTMLButtonElement).value as ReviewDecisionJson;
-    const said = String(new FormData(event.currentTarget as HTMLFormElement).get('note')).trim();
+    const typed = String(new FormData(event.currentTarget as HTMLFormElement).get('note')).trim();
     // A delivered message needs no note, so default to the name of the decision.
-    const note = said || t('review-decide', { decision });
+    const note = typed || t('review-decide', { decision });
     setBusy(true);
     setFault('');
     try {

@@ -3,6 +3,6 @@ import { personOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 
 /** Returns a conversation's name for a non-member: the room's name, or the names of a DM's two members. */
-export function nameOfTalk({ name, pair = [] }: ScopedRoomJson): string {
+export function conversationName({ name, pair = [] }: ScopedRoomJson): string {
   return name || pair.map(id => nameOf(personOf(id).value)).join(', ');
 }

@@ -5,36 +5,40 @@ import { useEffect, useState } from 'preact/hooks';
 import type { LookJson, ScopedRoomJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { dayNumber, dayOf } from '../../model/time.ts';
 import type { GapJson } from '../../shared/news.ts';
-import { asked, go } from '../route.ts';
+import { navigate, queryParams } from '../route.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { EntryLine } from './entry.tsx';
-import { ForLook } from './look.tsx';
-import { type Reading, useTalk, type View } from './reading.ts';
-import { nameOfTalk } from './talk-name.ts';
-import { findTalk } from './talks.tsx';
+import { WithAuditedAccess } from './look.tsx';
+import { type Reading, useConversation, type View } from './reading.ts';
+import { conversationName } from './talk-name.ts';
+import { findConversation } from './talks.tsx';
 import { zonedMoment } from './zoned.ts';
 
 /** Matches if there is space for the member list beside the conversation. */
 const WIDE = '(min-width: 1000px)';
 
-export function Talk({ room }: { room: string }): VNode {
+export function Conversation({ room }: { room: string }): VNode {
   return (
     <main class="page talk">
-      <ForLook>{look => <Shown look={look} room={room} />}</ForLook>
+      <WithAuditedAccess>{look => <ConversationView look={look} room={room} />}</WithAuditedAccess>
     </main>
   );
 }
 
-function Shown({ look, room }: { look: LookJson; room: string }): VNode {
-  const [talk, setTalk] = useState<ScopedRoomJson>();
+function ConversationView({ look, room }: { look: LookJson; room: string }): VNode {
+  const [conversation, setConversation] = useState<ScopedRoomJson>();
   const [hasPeople, setPeople] = useState(matchMedia(WIDE).matches);
-  const view = { at: asked().get('at') ?? '', asWritten: asked().has('all'), near: Number(asked().get('near') ?? 0) };
-  const { reading, fault, older, newer } = useTalk(look, room, view);
+  const view = {
+    at: queryParams().get('at') ?? '',
+    asWritten: queryParams().has('all'),
+    near: Number(queryParams().get('near') ?? 0),
+  };
+  const { reading, fault, older, newer } = useConversation(look, room, view);
   useEffect(() => {
-    findTalk(look, room).then(setTalk, () => undefined);
+    findConversation(look, room).then(setConversation, () => undefined);
   }, [look, room]);
   const count = reading?.peopleCount ?? 0;
   return (
@@ -44,7 +48,7 @@ function Shown({ look, room }: { look: LookJson; room: string }): VNode {
           <Icon of={ArrowLeft} size={20} />
         </a>
         <div class="title">
-          <h1>{talk ? nameOfTalk(talk) : t('talk')}</h1>
+          <h1>{conversation ? conversationName(conversation) : t('talk')}</h1>
           <p>{view.at ? t('as-of', { time: zonedMoment(Date.parse(view.at)) }) : t('as-of-now')}</p>
         </div>
         <button
@@ -58,7 +62,7 @@ function Shown({ look, room }: { look: LookJson; room: string }): VNode {
           <Icon of={Users} /> {count}
         </button>
       </header>
-      <Moment view={view} room={room} />
+      <ViewControls view={view} room={room} />
       <div class="room">
         <div class="room-main">
           {fault ? (
@@ -76,10 +80,10 @@ function Shown({ look, room }: { look: LookJson; room: string }): VNode {
 }
 
 /** Chooses the point in time, and whether edited and deleted text is included. */
-function Moment({ view: { at, asWritten }, room }: { view: View; room: string }): VNode {
+function ViewControls({ view: { at, asWritten }, room }: { view: View; room: string }): VNode {
   const change = (at: string, all: boolean): void => {
-    const address = new URLSearchParams([...(at ? [['at', at]] : []), ...(all ? [['all', '']] : [])]);
-    go(`/record/talks/${room}${address.size ? `?${address}` : ''}`, true);
+    const params = new URLSearchParams([...(at ? [['at', at]] : []), ...(all ? [['all', '']] : [])]);
+    navigate(`/record/talks/${room}${params.size ? `?${params}` : ''}`, true);
   };
   return (
     <div class="filters">
@@ -129,10 +133,10 @@ type Row = { seq: number; entry?: TalkEntryJson; gap?: GapJson };
 
 function Entries({ reading, older, newer, look, room, view: { asWritten, near } }: EntriesProps): VNode {
   useEffect(() => {
-    const sought = near && document.getElementById(`entry-${near}`);
-    if (!sought) return;
-    sought.scrollIntoView({ block: 'center' });
-    sought.focus();
+    const target = near && document.getElementById(`entry-${near}`);
+    if (!target) return;
+    target.scrollIntoView({ block: 'center' });
+    target.focus();
   }, [near]);
   const rows: Row[] = [
     ...reading.entries
@@ -160,8 +164,8 @@ function Entries({ reading, older, newer, look, room, view: { asWritten, near } 
                 <span>{dayOf(time)}</span>
               </h2>
             )}
-            {row.entry && <EntryLine entry={row.entry} look={look} room={room} isSought={row.seq === near} />}
-            {row.gap && <p class="system">{t('talk-gap', gapWords(row.gap))}</p>}
+            {row.entry && <EntryLine entry={row.entry} look={look} room={room} isTarget={row.seq === near} />}
+            {row.gap && <p class="system">{t('talk-gap', gapArgs(row.gap))}</p>}
           </div>
         );
       })}
@@ -177,7 +181,7 @@ function Entries({ reading, older, newer, look, room, view: { asWritten, near } 
 
 const timeOf = ({ entry }: Row): number => Date.parse(entry?.event?.time ?? '') || 0;
 
-function gapWords({ reason = 'GAP_REASON_UNSPECIFIED', fromSeq, toSeq }: GapJson): Record<string, string | number> {
+function gapArgs({ reason = 'GAP_REASON_UNSPECIFIED', fromSeq, toSeq }: GapJson): Record<string, string | number> {
   return { reason, entries: Number(toSeq) - Number(fromSeq) + 1 };
 }
 

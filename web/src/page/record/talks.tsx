@@ -8,90 +8,92 @@ import { messageOf } from '../room/open-room.ts';
 import { RoomIcon } from '../room/title.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { Find, Findings } from './find.tsx';
-import { finding } from './finding.ts';
-import { ForLook } from './look.tsx';
-import { meet, readAll } from './pages.ts';
-import { nameOfTalk } from './talk-name.ts';
+import { AuditSearchForm, AuditSearchResults } from './find.tsx';
+import { auditSearch } from './finding.ts';
+import { WithAuditedAccess } from './look.tsx';
+import { prefetchPeople, readAll } from './pages.ts';
+import { conversationName } from './talk-name.ts';
 
-export function Talks(): VNode {
-  return <ForLook>{look => <List look={look} />}</ForLook>;
+export function Conversations(): VNode {
+  return <WithAuditedAccess>{look => <List look={look} />}</WithAuditedAccess>;
 }
 
 /**
  * The list is cached per audited access, for names and for going back. A new access loads it again, which is logged.
  */
-let known: { look: LookJson; rooms: Promise<ScopedRoomJson[]> } | undefined;
+let cache: { look: LookJson; rooms: Promise<ScopedRoomJson[]> } | undefined;
 
 /** Returns a conversation's item in the list, loading the list if necessary. */
-export async function findTalk(look: LookJson, room: string): Promise<ScopedRoomJson | undefined> {
-  return (await readTalks(look)).find(one => one.room === room);
+export async function findConversation(look: LookJson, room: string): Promise<ScopedRoomJson | undefined> {
+  return (await readConversations(look)).find(item => item.room === room);
 }
 
-function readTalks(look: LookJson): Promise<ScopedRoomJson[]> {
-  if (known?.look === look) return known.rooms;
+function readConversations(look: LookJson): Promise<ScopedRoomJson[]> {
+  if (cache?.look === look) return cache.rooms;
   const rooms = readAll<ScopedRoomJson>('ListScopedRooms', 'rooms', { look });
-  known = { look, rooms };
+  cache = { look, rooms };
   rooms.then(
-    found => meet(found.flatMap(({ pair = [] }) => pair)),
+    found => prefetchPeople(found.flatMap(({ pair = [] }) => pair)),
     () => {
-      known = undefined;
+      cache = undefined;
     },
   );
   return rooms;
 }
 
 /** Shows a conversation's name, even if the auditor is not a member. */
-export function TalkName({ look, room }: { look: LookJson; room: string }): VNode {
-  const [talk, setTalk] = useState<ScopedRoomJson>();
+export function ConversationName({ look, room }: { look: LookJson; room: string }): VNode {
+  const [conversation, setConversation] = useState<ScopedRoomJson>();
   useEffect(() => {
-    findTalk(look, room).then(setTalk, () => undefined);
+    findConversation(look, room).then(setConversation, () => undefined);
   }, [look, room]);
-  return <span title={room}>{talk ? nameOfTalk(talk) : room.slice(0, 8)}</span>;
+  return <span title={room}>{conversation ? conversationName(conversation) : room.slice(0, 8)}</span>;
 }
 
 function List({ look }: { look: LookJson }): VNode {
   const [rooms, setRooms] = useState<ScopedRoomJson[]>();
-  const [words, setWords] = useState('');
+  const [query, setQuery] = useState('');
   const [fault, setFault] = useState('');
   useEffect(() => {
-    readTalks(look).then(setRooms, error => setFault(messageOf(error)));
+    readConversations(look).then(setRooms, error => setFault(messageOf(error)));
   }, [look]);
   if (fault) return <Empty title={t('cannot-show')} text={fault} />;
   if (!rooms) return <Loading />;
   if (!rooms.length) return <Empty title={t('no-talks')} text={t('no-talks-text')} />;
   const found = rooms
-    .filter(room => matches(nameOfTalk(room), words))
-    .sort((a, b) => nameOfTalk(a).localeCompare(nameOfTalk(b)));
-  if (finding.value) {
+    .filter(room => matches(conversationName(room), query))
+    .sort((a, b) => conversationName(a).localeCompare(conversationName(b)));
+  if (auditSearch.value) {
     return (
       <>
-        <Find look={look} />
-        <Findings look={look} found={finding.value} talks={rooms} />
+        <AuditSearchForm look={look} />
+        <AuditSearchResults look={look} found={auditSearch.value} conversations={rooms} />
       </>
     );
   }
   return (
     <>
-      <Find look={look} />
+      <AuditSearchForm look={look} />
       <input
         type="search"
         aria-label={t('filter-talks')}
         placeholder={t('filter-talks')}
-        value={words}
-        onInput={event => setWords(event.currentTarget.value)}
+        value={query}
+        onInput={event => setQuery(event.currentTarget.value)}
       />
       <ul class="lines">
-        {found.map(talk => (
-          <li key={talk.room}>
-            <RoomIcon room={{ peer: talk.pair?.[0] ?? '', visibility: talk.visibility ?? 'VISIBILITY_PRIVATE' }} />
+        {found.map(conversation => (
+          <li key={conversation.room}>
+            <RoomIcon
+              room={{ peer: conversation.pair?.[0] ?? '', visibility: conversation.visibility ?? 'VISIBILITY_PRIVATE' }}
+            />
             <div>
-              <a href={`/record/talks/${talk.room}`}>{nameOfTalk(talk)}</a>
+              <a href={`/record/talks/${conversation.room}`}>{conversationName(conversation)}</a>
               <small>
                 {[
-                  t('members', { members: Number(talk.members ?? 0) }),
-                  talk.created && t('since-day', { day: dateOf(Date.parse(talk.created)) }),
-                  t('entries', { entries: Number(talk.headSeq ?? 0) }),
+                  t('members', { members: Number(conversation.members ?? 0) }),
+                  conversation.created && t('since-day', { day: dateOf(Date.parse(conversation.created)) }),
+                  t('entries', { entries: Number(conversation.headSeq ?? 0) }),
                 ]
                   .filter(Boolean)
                   .join(' · ')}

@@ -1,17 +1,17 @@
 // The user's actions on messages.
 import { signal } from '@preact/signals';
-import { saidWith } from '../../model/files.ts';
+import { captionOf } from '../../model/files.ts';
 import { copiedReply } from '../../model/reply-copy.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { EventJson, Unsent } from '../../shared/news.ts';
 import { dropUnsent } from '../../shared/store.ts';
-import { addToDraft, editIn, putDraft } from '../drafts.ts';
+import { addToDraft, editKey, putDraft } from '../drafts.ts';
 import { attachAgain } from '../files/attached.ts';
 import { panel } from '../panel/open.ts';
 import { forget, request, roomOf, send } from '../session.ts';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { chosenIn } from './members.ts';
+import { pickedIn } from './members.ts';
 import { messageOf } from './open-room.ts';
 
 /** The message whose deletion awaits the user's confirmation. */
@@ -30,8 +30,8 @@ export function mayPostIn(place: string): boolean {
 }
 
 export function edit(entry: Entry, place = entry.event.room ?? ''): void {
-  const text = saidWith(entry.text, entry.event.files);
-  putDraft(editIn(place), { text, chosen: chosenIn(text, entry.event), edits: entry.seq });
+  const text = captionOf(entry.text, entry.event.files);
+  putDraft(editKey(place), { text, chosen: pickedIn(text, entry.event), edits: entry.seq });
 }
 
 /** Returns the root seq for a reply to this message. A reply's copy uses the original thread, unless it has its own. */
@@ -45,12 +45,12 @@ export function showThread(entry: Entry): void {
 
 export function pin(entry: Entry, takeAway: boolean): void {
   const room = entry.event.room ?? '';
-  request('MessageService/PinMessage', { room, targetSeq: String(entry.seq), takeAway }).catch(tell);
+  request('MessageService/PinMessage', { room, targetSeq: String(entry.seq), takeAway }).catch(showError);
 }
 
 export function react(entry: Entry, reaction: string, takeAway: boolean): void {
   const room = entry.event.room ?? '';
-  request('MessageService/React', { room, targetSeq: String(entry.seq), reaction, takeAway }).catch(tell);
+  request('MessageService/React', { room, targetSeq: String(entry.seq), reaction, takeAway }).catch(showError);
 }
 
 export function remove(entry: Entry): void {
@@ -59,7 +59,7 @@ export function remove(entry: Entry): void {
 
 export function removeNow(entry: Entry): void {
   const room = entry.event.room ?? '';
-  request('MessageService/RedactMessage', { room, targetSeq: String(entry.seq) }).catch(tell);
+  request('MessageService/RedactMessage', { room, targetSeq: String(entry.seq) }).catch(showError);
 }
 
 export function showVersions(entry: Entry): void {
@@ -70,26 +70,26 @@ export async function copyLink(entry: Entry): Promise<void> {
   const address = `${location.origin}/rooms/${entry.event.room}/${entry.seq}`;
   try {
     await navigator.clipboard.writeText(address);
-    say(t('link-copied'));
+    showToast(t('link-copied'));
   } catch {
-    say(address);
+    showToast(address);
   }
 }
 
 export function tryAgain({ id, room, method, body, files }: Unsent): void {
-  void send(room, method, body, { instead: id, files });
+  void send(room, method, body, { replacesId: id, files });
 }
 
 /** Resends a message after the user has confirmed the policy's warning. */
-export function sendAllTheSame(unsent: Unsent): void {
+export function sendAnyway(unsent: Unsent): void {
   tryAgain({ ...unsent, body: { ...unsent.body, confirmed: true } });
 }
 
-export function reuse(unsent: Unsent): void {
+export function moveToComposer(unsent: Unsent): void {
   const { threadSeq, targetSeq, text = '' } = unsent.body;
   const place = threadSeq ? `${unsent.room}/${threadSeq}` : unsent.room;
-  const writing = { text, chosen: chosenIn(text, unsent.body as EventJson) };
-  if (targetSeq) putDraft(editIn(place), { ...writing, edits: Number(targetSeq) });
+  const writing = { text, chosen: pickedIn(text, unsent.body as EventJson) };
+  if (targetSeq) putDraft(editKey(place), { ...writing, edits: Number(targetSeq) });
   else addToDraft(place, { ...writing, acknowledgeBy: unsent.body.acknowledgeBy as string | undefined });
   if (unsent.files?.length) attachAgain(place, unsent.files);
   discard(unsent);
@@ -100,6 +100,6 @@ export function discard(unsent: Unsent): void {
   void dropUnsent(unsent.id).catch(() => undefined);
 }
 
-export function tell(error: unknown): void {
-  say(messageOf(error));
+export function showError(error: unknown): void {
+  showToast(messageOf(error));
 }

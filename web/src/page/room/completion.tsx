@@ -4,28 +4,28 @@ import type { VNode } from 'preact';
 import { useId, useState } from 'preact/hooks';
 import { findEmoji } from '../../model/emoji.ts';
 import { fold } from '../../model/find.ts';
-import { completes, EVERYBODY, NAMES_OF_EVERYBODY, wordBefore } from '../../model/mentions.ts';
+import { completes, EVERYONE, EVERYONE_ALIASES, wordBefore } from '../../model/mentions.ts';
 import { isInCode } from '../../model/text.ts';
 import { findPeople } from '../directory.ts';
 import { namedGroups, readMentionableGroups } from '../groups.ts';
-import { canTalk } from '../server.ts';
+import { hasLevel2 } from '../server.ts';
 import { me, personOf } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { EmojiOf } from '../ui/custom-emoji.tsx';
 import { readEmoji } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
-import { nameOf, whatOf } from '../ui/name.ts';
+import { detailsOf, nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
 import { isNonMember, membersOf, readMembers } from './members.ts';
 
-const MOST = 7;
-const MOST_GROUPS = 3;
+const MAX_SUGGESTIONS = 7;
+const MAX_GROUPS = 3;
 /** A single letter after a colon is more often an emoticon than a search. */
-const EMOJI_LETTERS = 2;
+const MIN_EMOJI_QUERY = 2;
 
-export interface Offer {
+export interface Suggestion {
   /** The id of a user, group or room, or an emoji, or a command. */
   key: string;
   text: string;
@@ -37,7 +37,7 @@ export interface Offer {
 export interface Completion {
   list: VNode | null;
   /** Updates the suggestions for the text before the cursor. */
-  look(field: HTMLTextAreaElement): void;
+  update(field: HTMLTextAreaElement): void;
   /** Handles a key press. Returns whether the list consumed it. */
   key(event: KeyboardEvent): boolean;
 }
@@ -45,103 +45,103 @@ export interface Completion {
 /** `onChosen` receives the id of a picked mention, and its range in the text. */
 export function useCompletion(room: string, onChosen: (id: string, from: number, to: number) => void): Completion {
   const id = useId();
-  const [offers, setOffers] = useState<Offer[]>([]);
+  const [suggestions, setSuggestions] = useState<Suggestion[]>([]);
   const [at, setAt] = useState(0);
 
-  const look = (field: HTMLTextAreaElement): void => {
+  const update = (field: HTMLTextAreaElement): void => {
     const before = field.selectionStart === field.selectionEnd && wordBefore(field.value, field.selectionStart);
     if (!before) {
       const extras = field.selectionStart === field.selectionEnd && writingExtras.peek();
       const typed = field.value.slice(0, field.selectionStart);
       const found = extras
-        ? [...extras.commandOffers(room, typed), ...extras.roomOffers(typed, () => look(field))]
+        ? [...extras.commandSuggestions(room, typed), ...extras.roomSuggestions(typed, () => update(field))]
         : [];
-      if (offers.length || found.length) setOffers(found);
+      if (suggestions.length || found.length) setSuggestions(found);
       setAt(0);
       replaceShortcode(field).catch(() => undefined);
       return;
     }
     // Enter may be pressed before the new suggestions arrive, so drop those that no longer match.
-    if (before.mark === '@' && offers.length)
-      setOffers(offers.filter(({ text }) => completes(text.slice(1), before.word)));
-    const isStill = (): boolean => wordBefore(field.value, field.selectionStart)?.word === before.word;
-    const offer =
+    if (before.mark === '@' && suggestions.length)
+      setSuggestions(suggestions.filter(({ text }) => completes(text.slice(1), before.word)));
+    const isCurrent = (): boolean => wordBefore(field.value, field.selectionStart)?.word === before.word;
+    const suggestion =
       before.mark === '@'
-        ? (field.value.startsWith('/invite ') ? newcomers : people)(room, before.word)
+        ? (field.value.startsWith('/invite ') ? nonMembers : people)(room, before.word)
         : emoji(before.word);
-    offer.then(
+    suggestion.then(
       found => {
-        if (!isStill()) return;
+        if (!isCurrent()) return;
         setAt(0);
-        setOffers(found);
+        setSuggestions(found);
       },
-      () => setOffers([]),
+      () => setSuggestions([]),
     );
   };
 
-  const take = (field: HTMLTextAreaElement, offer: Offer): void => {
+  const take = (field: HTMLTextAreaElement, suggestion: Suggestion): void => {
     const before = wordBefore(field.value, field.selectionStart);
-    setOffers([]);
-    if (offer.from !== undefined) return insert(field, `${offer.text} `, offer.from);
+    setSuggestions([]);
+    if (suggestion.from !== undefined) return insert(field, `${suggestion.text} `, suggestion.from);
     if (!before) return;
-    insert(field, `${offer.text} `, before.from);
-    if (before.mark === '@') onChosen(offer.key, before.from, before.from + offer.text.length);
+    insert(field, `${suggestion.text} `, before.from);
+    if (before.mark === '@') onChosen(suggestion.key, before.from, before.from + suggestion.text.length);
   };
 
   const key = (event: KeyboardEvent): boolean => {
-    const offer = offers[at];
-    if (!offer) return false;
+    const suggestion = suggestions[at];
+    if (!suggestion) return false;
     // The suggestions apply only to the cursor's previous position.
-    if (/^(?:ArrowLeft|ArrowRight|Home|End)$/.test(event.key)) setOffers([]);
+    if (/^(?:ArrowLeft|ArrowRight|Home|End)$/.test(event.key)) setSuggestions([]);
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step) setAt((at + step + offers.length) % offers.length);
-    else if (event.key === 'Enter' || event.key === 'Tab') take(event.currentTarget as HTMLTextAreaElement, offer);
-    else if (event.key === 'Escape') setOffers([]);
+    if (step) setAt((at + step + suggestions.length) % suggestions.length);
+    else if (event.key === 'Enter' || event.key === 'Tab') take(event.currentTarget as HTMLTextAreaElement, suggestion);
+    else if (event.key === 'Escape') setSuggestions([]);
     else return false;
     event.preventDefault();
     return true;
   };
 
-  const list = offers.length ? (
+  const list = suggestions.length ? (
     <div class="completion" id={id} role="listbox" aria-label={t('completions')}>
-      {offers.map((offer, index) => (
+      {suggestions.map((suggestion, index) => (
         // biome-ignore lint/a11y/useKeyWithClickEvents: the text field handles the keys
         // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the field
         <div
-          key={offer.key}
+          key={suggestion.key}
           role="option"
           class="option"
           aria-selected={index === at}
           onPointerDown={event => event.preventDefault()}
           onClick={event => {
             const field = event.currentTarget.closest('form')?.querySelector('textarea');
-            if (field) take(field, offer);
+            if (field) take(field, suggestion);
           }}
         >
-          {offer.content}
+          {suggestion.content}
         </div>
       ))}
     </div>
   ) : null;
-  return { list, look, key };
+  return { list, update, key };
 }
 
-async function people(room: string, word: string): Promise<Offer[]> {
-  if (!canTalk.peek()) return [];
+async function people(room: string, word: string): Promise<Suggestion[]> {
+  if (!hasLevel2.peek()) return [];
   await readMembers(room);
-  const wanted = fold(word);
-  const names = [...membersOf(room), ...namedGroups()].map(({ name }) => fold(name)).concat(NAMES_OF_EVERYBODY);
+  const query = fold(word);
+  const names = [...membersOf(room), ...namedGroups()].map(({ name }) => fold(name)).concat(EVERYONE_ALIASES);
   // The name is complete, so close the list and let Enter send the message.
-  if (word.includes(' ') && names.includes(wanted.trim())) return [];
+  if (word.includes(' ') && names.includes(query.trim())) return [];
   const found = membersOf(room)
     .filter(({ id, name }) => id !== me.peek() && completes(name, word))
-    .map(({ id, name }) => ({ id, name, begins: fold(name).startsWith(wanted) }));
+    .map(({ id, name }) => ({ id, name, begins: fold(name).startsWith(query) }));
   // Names that start with the query come before names that only contain it as a later word.
   found.sort((a, b) => Number(b.begins) - Number(a.begins) || a.name.localeCompare(b.name));
-  const offers = found.slice(0, MOST).map(({ id }) => personOffer(room, id));
+  const suggestions = found.slice(0, MAX_SUGGESTIONS).map(({ id }) => personSuggestion(room, id));
   const groups = (await readMentionableGroups().catch(() => []))
     .filter(({ name = '' }) => completes(name, word))
-    .slice(0, MOST_GROUPS)
+    .slice(0, MAX_GROUPS)
     .map(({ id = '', name = '', members = 0, creator }) => ({
       key: id,
       text: `@${name}`,
@@ -155,34 +155,34 @@ async function people(room: string, word: string): Promise<Offer[]> {
         </>
       ),
     }));
-  const everybody = {
-    key: EVERYBODY,
-    text: `@${EVERYBODY}`,
+  const everyone = {
+    key: EVERYONE,
+    text: `@${EVERYONE}`,
     content: (
       <>
-        <strong>@{EVERYBODY}</strong> <small>{t('everybody-here')}</small>
+        <strong>@{EVERYONE}</strong> <small>{t('everybody-here')}</small>
       </>
     ),
   };
-  const all = EVERYBODY.startsWith(wanted) || NAMES_OF_EVERYBODY.includes(wanted) ? [everybody] : [];
+  const all = EVERYONE.startsWith(query) || EVERYONE_ALIASES.includes(query) ? [everyone] : [];
   // Reserve space for groups, however many users match.
-  const here = [...offers.slice(0, MOST - groups.length), ...groups, ...all];
-  if (here.length || !word || names.some(name => wanted.startsWith(`${name} `))) return here;
-  return newcomers(room, word);
+  const here = [...suggestions.slice(0, MAX_SUGGESTIONS - groups.length), ...groups, ...all];
+  if (here.length || !word || names.some(name => query.startsWith(`${name} `))) return here;
+  return nonMembers(room, word);
 }
 
 /** Suggests users who are not known to be members of the room. */
-async function newcomers(room: string, word: string): Promise<Offer[]> {
+async function nonMembers(room: string, word: string): Promise<Suggestion[]> {
   const here = new Set(membersOf(room).map(({ id }) => id)).add(me.peek());
   return (await findPeople(word.trim()))
     .filter(person => !here.has(person.id ?? '') && completes(nameOf(person), word))
-    .slice(0, MOST)
-    .map(({ id = '' }) => personOffer(room, id));
+    .slice(0, MAX_SUGGESTIONS)
+    .map(({ id = '' }) => personSuggestion(room, id));
 }
 
-function personOffer(room: string, id: string): Offer {
+function personSuggestion(room: string, id: string): Suggestion {
   const person = personOf(id).peek();
-  const notes = [isNonMember(room, id) && t('not-in-room'), whatOf(person)];
+  const notes = [isNonMember(room, id) && t('not-in-room'), detailsOf(person)];
   return {
     key: id,
     text: `@${nameOf(person)}`,
@@ -210,10 +210,10 @@ async function replaceShortcode(field: HTMLTextAreaElement): Promise<void> {
   field.dispatchEvent(new Event('input', { bubbles: true }));
 }
 
-async function emoji(word: string): Promise<Offer[]> {
-  if (word.length < EMOJI_LETTERS) return [];
+async function emoji(word: string): Promise<Suggestion[]> {
+  if (word.length < MIN_EMOJI_QUERY) return [];
   const all = (await readEmoji()).flatMap(({ emoji }) => emoji);
-  return findEmoji(all, word, MOST).map(([emoji, name]) => ({
+  return findEmoji(all, word, MAX_SUGGESTIONS).map(([emoji, name]) => ({
     key: emoji,
     text: emoji,
     content: (

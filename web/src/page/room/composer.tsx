@@ -2,50 +2,50 @@
 import { ArrowUp, Smile, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { saidWith } from '../../model/files.ts';
-import { type Chosen, moveChosen } from '../../model/mentions.ts';
-import { bytesOf, endsInCode, MOST_BYTES } from '../../model/text.ts';
-import { drafted, draftOf, draftsRead, dropDraft, editIn, refilled, setDraft } from '../drafts.ts';
+import { captionOf } from '../../model/files.ts';
+import { movePicked, type PickedMention } from '../../model/mentions.ts';
+import { byteLength, endsInCode, MAX_TEXT_BYTES } from '../../model/text.ts';
+import { drafted, draftOf, draftsLoaded, dropDraft, editKey, externalChanges, setDraft } from '../drafts.ts';
 import { AttachButton, paste } from '../files/attach.tsx';
-import { attachedTo, attaching, going, letGo } from '../files/attached.ts';
+import { attachedTo, attaching, autoSending, sendWhenUploaded } from '../files/attached.ts';
 import { Tray } from '../files/lazy.ts';
-import { tellTyping } from '../session.ts';
+import { sendTyping } from '../session.ts';
 import { EmojiPicker } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
 import { hasCommand, isComposing, isNarrow, isTouch, letterOf } from '../ui/keys.ts';
 import { Popup } from '../ui/popup.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
 import { edit, isWritable, mayPostIn } from './actions.ts';
 import { useCompletion } from './completion.tsx';
 import { readMembers } from './members.ts';
 import type { OpenRoom } from './open-room.ts';
-import { changeIn, sayIn, trimmed } from './saying.ts';
+import { sendDraft, sendEdit, trimmed } from './saying.ts';
 import { RoomTitle } from './title.tsx';
 
 export function Composer({ open }: { open: OpenRoom }): VNode {
   const field = useRef<HTMLTextAreaElement>(null);
-  const chosen = useRef<readonly Chosen[]>([]);
+  const chosen = useRef<readonly PickedMention[]>([]);
   const [isEmpty, setEmpty] = useState(true);
   const extras = writingExtras.value;
   const { id: room, writingPlace: place } = open;
   // An edit has its own draft, which takes precedence over the draft of a new message in the same place.
-  const edits = drafted.value.has(editIn(place)) ? draftOf(editIn(place)).edits : undefined;
-  const here = edits ? editIn(place) : place;
+  const edits = drafted.value.has(editKey(place)) ? draftOf(editKey(place)).edits : undefined;
+  const draftKey = edits ? editKey(place) : place;
   const mayWrite = edits ? isWritable(room) : mayPostIn(place);
   const completion = useCompletion(room, (id, from, to) => {
     chosen.current = [...chosen.current, { id, from, to }];
-    keep();
+    saveText();
   });
   const files = edits ? [] : attachedTo(place);
-  const goes = !edits && going.value.has(place);
+  const isAutoSending = !edits && autoSending.value.has(place);
 
   // Fill the field on entering a room, on starting or cancelling an edit, and after changes from another tab.
-  const [read, again] = [draftsRead.value, refilled.value];
+  const [read, changes] = [draftsLoaded.value, externalChanges.value];
   const fill = (): void => {
-    const writing = draftOf(here);
+    const writing = draftOf(draftKey);
     chosen.current = writing.chosen ?? [];
     // A closed room has no field.
     if (!field.current || field.current.value === writing.text) return;
@@ -54,34 +54,35 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     setEmpty(!writing.text.trim());
   };
   // A layout effect, because the next key press may come before the next paint.
-  useLayoutEffect(fill, [here, edits, read, again, goes, mayWrite]);
+  useLayoutEffect(fill, [draftKey, edits, read, changes, isAutoSending, mayWrite]);
   useEffect(() => {
     if (edits || matchMedia('(hover: hover)').matches) field.current?.focus();
-  }, [here, edits, goes]);
+  }, [draftKey, edits, isAutoSending]);
 
-  const keep = (): void => {
-    setDraft(here, { ...draftOf(here), text: field.current?.value ?? '', chosen: chosen.current, edits });
+  const saveText = (): void => {
+    setDraft(draftKey, { ...draftOf(draftKey), text: field.current?.value ?? '', chosen: chosen.current, edits });
   };
 
   const submit = async (sendAt?: string, isReviewed = false): Promise<void> => {
     await attaching;
-    const writing = draftOf(here);
+    const writing = draftOf(draftKey);
     const { text } = trimmed(writing);
     const files = edits ? [] : attachedTo(place);
-    if (!text && !files.length) return edits ? dropDraft(here) : undefined;
-    const over = bytesOf(text) - MOST_BYTES;
-    if (over > 0) return say(t('too-long', { over }));
-    if (files.some(({ state }) => state === 'refused')) return say(t('files-in-the-way'));
+    if (!text && !files.length) return edits ? dropDraft(draftKey) : undefined;
+    const excess = byteLength(text) - MAX_TEXT_BYTES;
+    if (excess > 0) return showToast(t('too-long', { over: excess }));
+    if (files.some(({ state }) => state === 'refused')) return showToast(t('files-in-the-way'));
     // Do not send a command as plain text just because the chunk that runs it failed to load.
-    if (!extras && /^\/\w+(?:\s|$)/.test(writing.text)) return say(`${t('part-missing')}. ${t('part-missing-text')}`);
+    if (!extras && /^\/\w+(?:\s|$)/.test(writing.text))
+      return showToast(`${t('part-missing')}. ${t('part-missing-text')}`);
     const isSame = edits !== undefined && text === textOf(open, edits);
     if (extras && !isReviewed && !isSame)
-      return extras.review(room, here, Boolean(sendAt), () => void submit(sendAt, true));
-    if (files.length) return letGo(place);
-    void (edits ? changeIn(place, writing, isSame) : sayIn(place, writing, [], sendAt));
+      return extras.review(room, draftKey, Boolean(sendAt), () => void submit(sendAt, true));
+    if (files.length) return sendWhenUploaded(place);
+    void (edits ? sendEdit(place, writing, isSame) : sendDraft(place, writing, [], sendAt));
     // Clear the field synchronously, because the next key press belongs to the next message.
     fill();
-    if (field.current) completion.look(field.current);
+    if (field.current) completion.update(field.current);
   };
 
   const key = (event: KeyboardEvent): void => {
@@ -95,12 +96,12 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     } else if (event.key === 'Escape' && edits) {
       // Prevent Escape from also closing the side panel.
       event.preventDefault();
-      dropDraft(here);
+      dropDraft(draftKey);
     } else if (event.key === 'ArrowUp' && !textarea.value) {
-      const own = open.ownLast();
-      if (!own || own.event.call || extras?.requestAt(own)) return;
+      const lastOwn = open.lastOwnMessage();
+      if (!lastOwn || lastOwn.event.call || extras?.requestAt(lastOwn)) return;
       event.preventDefault();
-      edit(own, place);
+      edit(lastOwn, place);
     } else if (hasCommand(event) && !event.shiftKey && extras?.formatByKey(textarea, letterOf(event))) {
       event.preventDefault();
     }
@@ -110,10 +111,10 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
     const textarea = field.current as HTMLTextAreaElement;
     setEmpty(!textarea.value.trim());
     grow(textarea);
-    completion.look(textarea);
-    chosen.current = moveChosen(chosen.current, draftOf(here).text, textarea.value);
-    keep();
-    if (textarea.value && !edits) tellTyping(room);
+    completion.update(textarea);
+    chosen.current = movePicked(chosen.current, draftOf(draftKey).text, textarea.value);
+    saveText();
+    if (textarea.value && !edits) sendTyping(room);
   };
 
   const pasted = (event: ClipboardEvent): void => {
@@ -137,11 +138,11 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
         void submit();
       }}
     >
-      {extras && <extras.AboveField open={open} draft={here} field={field} />}
+      {extras && <extras.AboveField open={open} draft={draftKey} field={field} />}
       {edits && (
         <div class="composer-note">
           {t('editing')}
-          <button type="button" class="link" onClick={() => dropDraft(here)}>
+          <button type="button" class="link" onClick={() => dropDraft(draftKey)}>
             <Icon of={X} size={14} /> {t('cancel')}
           </button>
         </div>
@@ -153,11 +154,11 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
           ref={field}
           rows={1}
           dir="auto"
-          readOnly={goes}
+          readOnly={isAutoSending}
           aria-label={label}
           placeholder={isNarrow() && !open.root ? t('write-short') : label}
           onFocus={() => void readMembers(room).catch(() => undefined)}
-          onClick={event => completion.list && completion.look(event.currentTarget)}
+          onClick={event => completion.list && completion.update(event.currentTarget)}
           onKeyDown={key}
           onInput={input}
           onPaste={pasted}
@@ -181,13 +182,13 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
           title={t('send')}
           // Keep the focus in the field, so that a phone's keyboard stays open.
           onMouseDown={event => event.preventDefault()}
-          disabled={(isEmpty && !files.length) || goes}
+          disabled={(isEmpty && !files.length) || isAutoSending}
         >
           <Icon of={ArrowUp} size={20} />
         </button>
         {extras && !edits && <extras.SendOptions place={place} onSchedule={submit} />}
       </div>
-      {extras && !goes && <extras.FormatBar field={field} />}
+      {extras && !isAutoSending && <extras.FormatBar field={field} />}
       {extras && open.root > 0 && !edits && <extras.AlsoToRoom open={open} />}
     </form>
   );
@@ -196,14 +197,14 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
 /** Returns a message's latest text, if the message is loaded. */
 function textOf(open: OpenRoom, seq: number): string | undefined {
   const entry = open.find(seq);
-  return entry && saidWith(entry.text, entry.event.files);
+  return entry && captionOf(entry.text, entry.event.files);
 }
 
-const growsByItself = CSS.supports('field-sizing', 'content');
+const hasFieldSizing = CSS.supports('field-sizing', 'content');
 
 /** Resizes the field to fit its text, in browsers without `field-sizing`. */
 function grow(field: HTMLTextAreaElement): void {
-  if (growsByItself) return;
+  if (hasFieldSizing) return;
   field.style.height = 'auto';
   field.style.height = `${field.scrollHeight}px`;
 }

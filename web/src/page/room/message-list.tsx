@@ -2,75 +2,75 @@
 import { ArrowDown } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { momentOf } from '../../model/time.ts';
+import { fullDateTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { coversRoom } from '../panel/open.ts';
 import { hasLevel3 } from '../server.ts';
 import { me, roomOf, unsent } from '../session.ts';
-import { type AnchoredList, type Hold, useAnchoredList } from '../ui/anchored.ts';
+import { type Anchor, type AnchoredList, useAnchoredList } from '../ui/anchored.ts';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext, isTouch } from '../ui/keys.ts';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
 import { Row } from './message.tsx';
 import type { OpenRoom } from './open-room.ts';
-import { comeNear, goAway } from './tools.tsx';
+import { hideTools, showTools } from './tools.tsx';
 import { UnsentRow } from './unsent.tsx';
 
 /** More history is loaded when fewer than this many rows remain at either end. */
-const AHEAD = 30;
+const PREFETCH_ROWS = 30;
 /** The focusable parts of a message: its author, links, files, reactions and replies. */
-const PARTS = ':is(a, button):not(.tools *, dialog *)';
+const FOCUSABLE = ':is(a, button):not(.tools *, dialog *)';
 
 export function MessageList({ open }: { open: OpenRoom }): VNode {
   const scroller = useRef<HTMLDivElement>(null);
   const inPage = useRef<HTMLDivElement>(null);
   const rows = open.rows.value;
   const last = rows.at(-1)?.seq ?? 0;
-  const waiting = unsent.value.filter(({ room, method, body, seq, refused }) => {
+  const pending = unsent.value.filter(({ room, method, body, seq, refused }) => {
     // A refused reply is also shown in its room, because its thread may have been closed.
     const isHere = room === open.id && (Number(body.threadSeq ?? 0) === open.root || (refused && !open.root));
     // A pending edit is shown in its message, but a refused edit needs its own row.
     return isHere && (method === 'MessageService/SendMessage' || refused) && !(seq && seq <= last);
   });
-  const waitingIds = waiting.map(({ id }) => id).join();
+  const pendingIds = pending.map(({ id }) => id).join();
   const extras = writingExtras.value;
   const newAbove = open.newAbove.value;
   const isCovered = !open.root && coversRoom();
-  const [active, setActive] = useState(open.sought);
+  const [active, setActive] = useState(open.targetSeq);
 
-  const keys = useMemo(() => [...rows.map(({ seq }) => seq), ...waiting.map(({ id }) => id)], [rows, waitingIds]);
+  const keys = useMemo(() => [...rows.map(({ seq }) => seq), ...pending.map(({ id }) => id)], [rows, pendingIds]);
   const list = useAnchoredList({
     scroller,
     rows: inPage,
     keys,
-    isWhole: open.hasNewest.value,
-    initial: placeIn(open),
-    onRest: () => isCovered || look(open, list),
+    hasNewest: open.hasNewest.value,
+    initial: initialAnchor(open),
+    onRest: () => isCovered || markVisibleRead(open, list),
   });
 
   useLayoutEffect(() => {
-    if (open.sought) focusOn(scroller.current, open.sought);
-    const reading = open.readings.peek();
+    if (open.targetSeq) focusOn(scroller.current, open.targetSeq);
+    const reading = open.reloads.peek();
     return () => {
       // Save the position, unless the history was reloaded at a different position.
-      if (open.readings.peek() === reading) open.place = list.hold;
+      if (open.reloads.peek() === reading) open.savedAnchor = list.anchor;
     };
   }, [open, list]);
 
   // A thread's buttons may load after its messages, and must not push the target message out of view.
   useEffect(() => {
-    if (open.root && open.sought && !list.wasMoved) list.show(placeIn(open));
+    if (open.root && open.targetSeq && !list.wasMoved) list.show(initialAnchor(open));
   }, [extras, hasLevel3.value]);
 
   useEffect(() => {
-    if (list.first < AHEAD) void open.older();
-    if (list.last > rows.length - AHEAD) void open.newer();
+    if (list.first < PREFETCH_ROWS) void open.older();
+    if (list.last > rows.length - PREFETCH_ROWS) void open.newer();
   }, [open, list.first, list.last, rows]);
 
   useEffect(() => {
     if (isCovered) return;
-    const focused = (): void => look(open, list);
+    const focused = (): void => markVisibleRead(open, list);
     addEventListener('focus', focused);
     return () => removeEventListener('focus', focused);
   }, [open, list, isCovered]);
@@ -87,13 +87,13 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     if (event.altKey || event.metaKey) return;
     if (event.key === 'Enter' && target === row) {
       event.preventDefault();
-      comeNear(event);
+      showTools(event);
       requestAnimationFrame(() => row.querySelector<HTMLElement>('.tools button')?.focus());
     } else if (event.key === 'Escape' && target !== row) {
       event.preventDefault();
       row.focus();
     } else if ((event.key === 'ArrowLeft' || event.key === 'ArrowRight') && !target.matches('pre, .table')) {
-      focusNext(event, row, PARTS, true);
+      focusNext(event, row, FOCUSABLE, true);
     }
     const at = open.indexOf(Number(row.dataset.seq));
     const next = { ArrowUp: at - 1, ArrowDown: at + 1, Home: 0, End: rows.length - 1 }[event.key];
@@ -113,14 +113,14 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     // Keyboard focus from outside should land on the message, not on a link at the end of its text.
     if (isFromOutside && target.closest('.text') && target.matches(':focus-visible')) return row.focus();
     // On a phone, the toolbar of a linked message would cover the message above it.
-    if (!isTouch() || Number(row.dataset.seq) !== open.sought) comeNear(event);
+    if (!isTouch() || Number(row.dataset.seq) !== open.targetSeq) showTools(event);
     setActive(Number(row.dataset.seq));
   };
 
   /**
    * Anchors the scroll position: a text expands downwards from the reading position, and collapses towards its button.
    */
-  const holdFolding = ({ target, currentTarget }: MouseEvent): void => {
+  const anchorFolding = ({ target, currentTarget }: MouseEvent): void => {
     const toggle = (target as Element).closest('.text-toggle');
     const row = toggle?.closest('.row');
     if (!toggle || !row) return;
@@ -137,11 +137,11 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   };
 
   // Scroll to the end when the user sends a message.
-  const written = useRef(waiting.length);
+  const pendingCount = useRef(pending.length);
   useEffect(() => {
-    if (waiting.length > written.current) toEnd();
-    written.current = waiting.length;
-  }, [waitingIds]);
+    if (pending.length > pendingCount.current) toEnd();
+    pendingCount.current = pending.length;
+  }, [pendingIds]);
 
   return (
     <div class="messages">
@@ -151,20 +151,20 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
         ref={scroller}
         onKeyDown={move}
         onPointerOver={event => {
-          comeNear(event);
-          tellMoment(event);
+          showTools(event);
+          addTimeTooltip(event);
         }}
-        onPointerLeave={goAway}
-        onClickCapture={holdFolding}
-        onClick={comeNear}
-        onContextMenu={comeNear}
+        onPointerLeave={hideTools}
+        onClickCapture={anchorFolding}
+        onClick={showTools}
+        onContextMenu={showTools}
         onFocusCapture={focused}
       >
         <div class="rows" ref={inPage}>
-          {keys.slice(list.first, list.last).map((key, place) => {
-            const index = list.first + place;
+          {keys.slice(list.first, list.last).map((key, offset) => {
+            const index = list.first + offset;
             const entry = rows[index];
-            const unsentOne = waiting[index - rows.length];
+            const unsentItem = pending[index - rows.length];
             return (
               <div key={key} class="row">
                 {entry ? (
@@ -175,13 +175,13 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
                     isFirstNew={isFirstNew(entry, rows[index - 1], newAbove)}
                     isActive={entry.seq === activeSeq}
                     isInThread={open.root > 0}
-                    isSought={entry.seq === open.sought}
+                    isTarget={entry.seq === open.targetSeq}
                   />
                 ) : (
-                  unsentOne && (
+                  unsentItem && (
                     <UnsentRow
-                      unsent={unsentOne}
-                      goesOn={index > rows.length || rows.at(-1)?.event.sender === me.value}
+                      unsent={unsentItem}
+                      isContinuation={index > rows.length || rows.at(-1)?.event.sender === me.value}
                     />
                   )
                 )}
@@ -201,21 +201,21 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
 }
 
 /** Adds the full date and time as a tooltip on hover. Formatting it costs more than rendering the rest of a row. */
-function tellMoment({ target }: PointerEvent): void {
+function addTimeTooltip({ target }: PointerEvent): void {
   const time = (target as Element).closest<HTMLTimeElement>('time:not([title])');
-  if (time) time.title = momentOf(Date.parse(time.dateTime));
+  if (time) time.title = fullDateTimeOf(Date.parse(time.dateTime));
 }
 
 /** Returns the initial position: the linked message, the saved position, the first unread message, or the end. */
-function placeIn(open: OpenRoom): Hold {
+function initialAnchor(open: OpenRoom): Anchor {
   const rows = open.rows.peek();
-  const at = (seq: number, by: 'top' | 'middle'): Hold => {
+  const at = (seq: number, align: 'top' | 'middle'): Anchor => {
     const row = rows[Math.min(open.indexOf(seq), rows.length - 1)];
-    return row ? { key: row.seq, at: by } : 'end';
+    return row ? { key: row.seq, at: align } : 'end';
   };
   const newAbove = open.newAbove.peek();
-  if (open.sought) return at(open.sought, 'middle');
-  if (open.place || newAbove === undefined) return open.place ?? 'end';
+  if (open.targetSeq) return at(open.targetSeq, 'middle');
+  if (open.savedAnchor || newAbove === undefined) return open.savedAnchor ?? 'end';
   return at(rows[open.indexOf(newAbove + 1) - 1]?.seq ?? newAbove, 'top');
 }
 
@@ -224,12 +224,12 @@ function focusOn(scroller: HTMLElement | null, seq: number): void {
 }
 
 /** Marks the visible rows as read, if the page has the focus. */
-function look(open: OpenRoom, list: AnchoredList): void {
+function markVisibleRead(open: OpenRoom, list: AnchoredList): void {
   if (document.hidden || !document.hasFocus()) return;
   // A user who scrolls to the end has finished with the messages that a link skipped.
-  if (list.wasMoved && list.hold === 'end' && open.hasNewest.peek()) open.toNewest();
-  const seen = list.inSight();
-  if (seen) open.saw(...seen);
+  if (list.wasMoved && list.anchor === 'end' && open.hasNewest.peek()) open.toNewest();
+  const seen = list.visibleRange();
+  if (seen) open.markSeen(...seen);
 }
 
 /** Returns the time of the nearest row above, skipping gaps, which have no time. */

@@ -1,8 +1,8 @@
 // One row of a room: a message or a system line.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { saidWith } from '../../model/files.ts';
-import type { Named } from '../../model/mentions.ts';
+import { captionOf } from '../../model/files.ts';
+import type { MentionTarget } from '../../model/mentions.ts';
 import { copiedReply } from '../../model/reply-copy.ts';
 import { dayAndTimeOf, dayNumber, dayOf, timeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
@@ -25,7 +25,7 @@ import { Replies } from './thread.tsx';
 import { Tools } from './tools.tsx';
 
 /** Consecutive messages from one sender in the same window of this length share a header. */
-const TOGETHER_MS = 5 * 60_000;
+const GROUPING_MS = 5 * 60_000;
 
 interface RowProps {
   entry: Entry;
@@ -38,13 +38,13 @@ interface RowProps {
   /** Whether the row is in the thread panel. */
   isInThread: boolean;
   /** Whether this message is the target of the link that the user followed. */
-  isSought: boolean;
+  isTarget: boolean;
 }
 
-export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInThread, isSought }: RowProps): VNode => {
+export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInThread, isTarget }: RowProps): VNode => {
   const isNewDay = entry.time > 0 && dayNumber(timeAbove) !== dayNumber(entry.time);
   const isMessage = entry.event.kind === 'message';
-  const goesOn =
+  const isContinuation =
     isMessage &&
     !isNewDay &&
     !isFirstNew &&
@@ -55,7 +55,7 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
     before.event.sender === entry.event.sender &&
     (isInThread || before.event.threadSeq === entry.event.threadSeq) &&
     before.event.automatic === entry.event.automatic &&
-    Math.floor(entry.time / TOGETHER_MS) === Math.floor(before.time / TOGETHER_MS);
+    Math.floor(entry.time / GROUPING_MS) === Math.floor(before.time / GROUPING_MS);
   return (
     <>
       {isNewDay && (
@@ -69,9 +69,15 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
         </div>
       )}
       {isMessage ? (
-        <Message entry={entry} goesOn={goesOn} isActive={isActive} isInThread={isInThread} isSought={isSought} />
+        <Message
+          entry={entry}
+          isContinuation={isContinuation}
+          isActive={isActive}
+          isInThread={isInThread}
+          isTarget={isTarget}
+        />
       ) : (
-        <SystemLine entry={entry} isActive={isActive} goesOn={!isNewDay && before?.event.kind !== 'message'} />
+        <SystemLine entry={entry} isActive={isActive} isContinuation={!isNewDay && before?.event.kind !== 'message'} />
       )}
     </>
   );
@@ -79,13 +85,13 @@ export const Row = memo(({ entry, before, timeAbove, isFirstNew, isActive, isInT
 
 interface MessageProps {
   entry: Entry;
-  goesOn: boolean;
+  isContinuation: boolean;
   isActive: boolean;
   isInThread: boolean;
-  isSought: boolean;
+  isTarget: boolean;
 }
 
-function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps): VNode {
+function Message({ entry, isContinuation, isActive, isInThread, isTarget }: MessageProps): VNode {
   const { room = '', sender = '', written, automatic, recovered } = entry.event;
   const mentioned = mentionedIn(entry.event);
   const isToMe = mentioned.some(({ isOwn }) => isOwn);
@@ -95,13 +101,13 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
   const { threadSeq } = copy ?? entry.event;
   return (
     <article
-      class={`message ${goesOn ? 'goes-on' : ''} ${isToMe ? 'to-me' : ''} ${isSought ? 'sought' : ''}`}
+      class={`message ${isContinuation ? 'goes-on' : ''} ${isToMe ? 'to-me' : ''} ${isTarget ? 'sought' : ''}`}
       tabIndex={isActive ? 0 : -1}
       data-seq={entry.seq}
       aria-labelledby={`m${entry.seq}`}
     >
-      {threadSeq && !isInThread && !goesOn && extras && <extras.Answers room={room} threadSeq={threadSeq} />}
-      {goesOn ? (
+      {threadSeq && !isInThread && !isContinuation && extras && <extras.ThreadLink room={room} threadSeq={threadSeq} />}
+      {isContinuation ? (
         <time class="aside" dateTime={time} aria-hidden="true">
           {timeOf(entry.time)}
         </time>
@@ -117,7 +123,7 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
         </button>
       )}
       <div class="said" id={`m${entry.seq}`}>
-        {goesOn ? (
+        {isContinuation ? (
           <span class="unseen">
             <PersonName id={sender} />
           </span>
@@ -134,7 +140,7 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
             )}
           </header>
         )}
-        <Body entry={copy ? { ...entry, text: copy.text } : entry} mentioned={mentioned} isSought={isSought} />
+        <Body entry={copy ? { ...entry, text: copy.text } : entry} mentioned={mentioned} isTarget={isTarget} />
       </div>
       {!entry.redacted && extras && <extras.BelowMessage entry={entry} />}
       {entry.reactions.length > 0 && <Reactions entry={entry} />}
@@ -144,7 +150,7 @@ function Message({ entry, goesOn, isActive, isInThread, isSought }: MessageProps
   );
 }
 
-function Body({ entry, mentioned, isSought }: { entry: Entry; mentioned: Named[]; isSought: boolean }): VNode {
+function Body({ entry, mentioned, isTarget }: { entry: Entry; mentioned: MentionTarget[]; isTarget: boolean }): VNode {
   if (entry.redacted) return <p class="deleted">{t('deleted')}</p>;
   if (entry.event.call) {
     // A thread's pages do not list the call's participants, but the room's pages do.
@@ -156,17 +162,17 @@ function Body({ entry, mentioned, isSought }: { entry: Entry; mentioned: Named[]
     );
   }
   const { files } = entry.event;
-  const text = saidWith(entry.text, files);
-  const said = text && <Text text={text} mentions={mentioned} />;
+  const text = captionOf(entry.text, files);
+  const content = text && <Text text={text} mentions={mentioned} />;
   const extras = writingExtras.value;
   return (
     <div class="text">
       {extras?.mayFold(entry) ? (
-        <extras.Fold entry={entry} isSought={isSought}>
-          {said}
+        <extras.Fold entry={entry} isTarget={isTarget}>
+          {content}
         </extras.Fold>
       ) : (
-        said
+        content
       )}
       {entry.edited > 0 && (
         <button type="button" class="edited" tabIndex={-1} onClick={() => showVersions(entry)}>

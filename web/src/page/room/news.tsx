@@ -7,38 +7,38 @@ import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import type { OpenRoom } from './open-room.ts';
 
-const GATHER_MS = 1200;
-const LONGEST = 200;
+const DEBOUNCE_MS = 1200;
+const MAX_LENGTH = 200;
 
-export function News({ open }: { open: OpenRoom }): VNode {
+export function Announcer({ open }: { open: OpenRoom }): VNode {
   const rows = open.rows.value;
-  const told = useRef(rows.at(-1)?.seq ?? 0);
-  const [said, say] = useState('');
-  const reading = useRef(open.readings.peek());
+  const lastAnnounced = useRef(rows.at(-1)?.seq ?? 0);
+  const [announcement, announce] = useState('');
+  const reading = useRef(open.reloads.peek());
   useEffect(() => {
     // Do not announce the messages that were there when the room was opened.
-    if (!open.hasNewest.peek() || reading.current !== open.readings.peek()) {
-      reading.current = open.readings.peek();
+    if (!open.hasNewest.peek() || reading.current !== open.reloads.peek()) {
+      reading.current = open.reloads.peek();
       // An effect runs after its frame, and the history may have arrived since `rows` was read.
-      told.current = open.rows.peek().at(-1)?.seq ?? 0;
+      lastAnnounced.current = open.rows.peek().at(-1)?.seq ?? 0;
       return;
     }
-    const soon = setTimeout(() => {
+    const timer = setTimeout(() => {
       const fresh = rows
-        .slice(open.indexOf(told.current + 1))
+        .slice(open.indexOf(lastAnnounced.current + 1))
         .filter(({ event }) => event.kind === 'message' && event.sender !== me.peek());
-      told.current = rows.at(-1)?.seq ?? 0;
+      lastAnnounced.current = rows.at(-1)?.seq ?? 0;
       const [first] = fresh;
       if (!first) return;
-      const who = nameOf(personOf(first.event.sender ?? '').peek());
-      const text = plainText(first.text).slice(0, LONGEST);
-      say(fresh.length === 1 ? `${who}: ${text}` : t('came-new', { messages: fresh.length }));
-    }, GATHER_MS);
-    return () => clearTimeout(soon);
+      const senderName = nameOf(personOf(first.event.sender ?? '').peek());
+      const text = plainText(first.text).slice(0, MAX_LENGTH);
+      announce(fresh.length === 1 ? `${senderName}: ${text}` : t('came-new', { messages: fresh.length }));
+    }, DEBOUNCE_MS);
+    return () => clearTimeout(timer);
   }, [open, rows]);
   return (
     <p class="unseen" aria-live="polite">
-      {said}
+      {announcement}
     </p>
   );
 }

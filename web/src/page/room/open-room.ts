@@ -10,32 +10,32 @@ import { sentence } from '../../model/text.ts';
 import { type Entry, indexIn, Timeline } from '../../model/timeline.ts';
 import { type Fault, Refused } from '../../session/fault.ts';
 import type { EventJson, GapJson } from '../../shared/news.ts';
-import { keepHistory, readHistory } from '../../shared/store.ts';
+import { readHistory, saveHistory } from '../../shared/store.ts';
 import { panel } from '../panel/open.ts';
-import { isMissingPart, lookForRelease } from '../release.ts';
-import { asked } from '../route.ts';
+import { checkForNewRelease, isChunkLoadError } from '../release.ts';
+import { queryParams } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
 import { call, erased, me, request, roomOf, unwatch, type Watcher, watch } from '../session.ts';
-import type { Hold } from '../ui/anchored.ts';
+import type { Anchor } from '../ui/anchored.ts';
 import { markMentionRead, markRepliesRead, markUnread } from '../unread.ts';
-import { ownWords, t } from '../words.ts';
+import { t, translateReason } from '../words.ts';
 
 const PAGE = 100;
 /** The number of entries initially loaded before the read position. */
 const CONTEXT = 40;
 /** The staleness accepted when scrolling back, so that a nearby node can respond. */
-const NEAR = '5s';
+const MAX_STALENESS = '5s';
 
 /** This many rows are cached for offline use, and shown if no response arrives within `CACHE_FALLBACK_MS`. */
-const KEPT_ROWS = 60;
-const PATIENCE_MS = 600;
+const CACHED_ROWS = 60;
+const CACHE_FALLBACK_MS = 600;
 
-export type Loading = 'loading' | 'kept' | 'ready' | { refused: string };
+export type LoadState = 'loading' | 'kept' | 'ready' | { refused: string };
 
 export class OpenRoom implements Watcher {
   private timeline = new Timeline('', 0);
   private readonly shown = signal<readonly Entry[]>([]);
-  private readonly loading = signal<Loading>('loading');
+  private readonly loading = signal<LoadState>('loading');
   private readonly reached = signal(false);
   private reading: Promise<void> | undefined;
   private generation = 0;
@@ -50,19 +50,19 @@ export class OpenRoom implements Watcher {
   /** The unseen replies, by the seq of their thread's root. */
   readonly newReplies = signal<ReadonlyMap<number, readonly Entry[]>>(new Map());
   /** The reply that a link points to, until the thread panel has scrolled to it. */
-  readonly soughtReply = signal(0);
-  private readonly heedErasures: () => void;
-  private readonly heedRoom: () => void;
+  readonly targetReply = signal(0);
+  private readonly stopErasureEffect: () => void;
+  private readonly stopRoomEffect: () => void;
   /** Messages after this seq are shown as new during this visit. Undefined if there were none. */
   readonly newAbove = signal<number | undefined>(undefined);
   /** The scroll position when the user left the room. */
-  place: Hold | undefined;
+  savedAnchor: Anchor | undefined;
   /** The seq of the message that a link points to. */
-  sought = 0;
+  targetSeq = 0;
   /** A link skipped unread messages, and the user has not moved to the newest message since. */
-  private isAside = false;
+  private skippedUnread = false;
   /** Incremented each time the history is reloaded. */
-  readonly readings = signal(0);
+  readonly reloads = signal(0);
 
   constructor(
     readonly id: string,
@@ -70,23 +70,23 @@ export class OpenRoom implements Watcher {
     readonly root = 0,
   ) {
     // Handle erasures separately, because a timeline far from the newest message receives no live events.
-    this.heedErasures = effect(() => {
-      const here = erased.value.filter(({ room }) => room === id);
-      for (const event of here) this.timeline.forget(event);
-      if (!here.length) return;
+    this.stopErasureEffect = effect(() => {
+      const erasures = erased.value.filter(({ room }) => room === id);
+      for (const event of erasures) this.timeline.applyErasure(event);
+      if (!erasures.length) return;
       this.showRows();
       this.timeline
         .pruneReactions(afterSeq => call('MessageService/ListHistory', { room: id, afterSeq, pageSize: PAGE }))
         .then(() => this.showRows())
         .catch(() => undefined);
     });
-    let wasAway = false;
-    this.heedRoom = effect(() => {
+    let wasUnreachable = false;
+    this.stopRoomEffect = effect(() => {
       this.countReplies();
-      const isAway = Boolean(roomOf(id).value?.asOf);
+      const isUnreachable = Boolean(roomOf(id).value?.asOf);
       // History that was loaded while the room was unreachable is outdated.
-      if (wasAway && !isAway) queueMicrotask(() => this.reset());
-      wasAway = isAway;
+      if (wasUnreachable && !isUnreachable) queueMicrotask(() => this.reset());
+      wasUnreachable = isUnreachable;
     });
     void this.open();
   }
@@ -99,7 +99,7 @@ export class OpenRoom implements Watcher {
   get rows(): ReadonlySignal<readonly Entry[]> {
     return this.shown;
   }
-  get state(): ReadonlySignal<Loading> {
+  get state(): ReadonlySignal<LoadState> {
     return this.loading;
   }
   /** Whether the newest message is loaded, so that later messages arrive live. */
@@ -107,11 +107,11 @@ export class OpenRoom implements Watcher {
     return this.reached;
   }
   /** The last loaded seq. */
-  get heard(): number {
+  get lastSeq(): number {
     return this.timeline.to;
   }
   get hasOldest(): boolean {
-    return this.timeline.isWhole;
+    return this.timeline.hasReachedStart;
   }
 
   find(seq: number): Entry | undefined {
@@ -119,7 +119,7 @@ export class OpenRoom implements Watcher {
   }
 
   /** Returns the loaded messages in the same thread as this event, or in the room if it is not a reply. */
-  beside({ threadSeq }: EventJson): EventJson[] {
+  siblingsOf({ threadSeq }: EventJson): EventJson[] {
     // Subscribe the calling component to changes of the rows.
     this.shown.value;
     return this.timeline.rows.flatMap(({ event, redacted }) =>
@@ -127,12 +127,12 @@ export class OpenRoom implements Watcher {
     );
   }
 
-  who(seq: number, reaction: string): string[] {
-    return this.timeline.whoReacted(seq, reaction);
+  reactorsOf(seq: number, reaction: string): string[] {
+    return this.timeline.reactorsOf(seq, reaction);
   }
 
   /** Returns the user's newest loaded message. */
-  ownLast(): Entry | undefined {
+  lastOwnMessage(): Entry | undefined {
     return this.shown.peek().findLast(({ event, redacted }) => {
       return event.kind === 'message' && event.sender === me.peek() && !redacted;
     });
@@ -144,18 +144,18 @@ export class OpenRoom implements Watcher {
 
   /** Jumps to a linked message. For a reply, or with `?thread` in the URL, also opens the thread. */
   async show(seq: number): Promise<void> {
-    this.sought = seq;
-    this.isAside = true;
+    this.targetSeq = seq;
+    this.skippedUnread = true;
     await this.open(seq);
     // Cache now, because a page that a notification opened may be killed without warning.
-    this.keep();
+    this.saveToCache();
     // If this fails, the mention just stays unread.
     if (hasLevel3.peek() && roomOf(this.id).peek()?.mentions && this.find(seq))
       markMentionRead(this.id, seq).catch(() => undefined);
-    const root = asked().has('thread') ? seq : Number(this.find(seq)?.event.threadSeq);
-    if (this.root || !root || this.sought !== seq) return;
+    const root = queryParams().has('thread') ? seq : Number(this.find(seq)?.event.threadSeq);
+    if (this.root || !root || this.targetSeq !== seq) return;
     panel.value = { kind: 'thread', seq: root };
-    if (seq !== root) this.soughtReply.value = seq;
+    if (seq !== root) this.targetReply.value = seq;
   }
 
   /** Returns the seq after which messages are unread or marked as unread. */
@@ -174,8 +174,9 @@ export class OpenRoom implements Watcher {
     this.newAbove.value = this.readUpTo();
     unwatch(this.id, this);
     this.reached.value = false;
-    this.place = at === undefined ? undefined : at >= head ? 'end' : { key: at, at: 'top' };
-    if (this.loading.peek() === 'loading' && !this.root) setTimeout(() => void this.showKept(generation), PATIENCE_MS);
+    this.savedAnchor = at === undefined ? undefined : at >= head ? 'end' : { key: at, at: 'top' };
+    if (this.loading.peek() === 'loading' && !this.root)
+      setTimeout(() => void this.showCached(generation), CACHE_FALLBACK_MS);
     try {
       const [older, newer] = await Promise.all([
         this.read({ beforeSeq: String(start + 1), pageSize: CONTEXT }),
@@ -188,7 +189,7 @@ export class OpenRoom implements Watcher {
       this.timeline.addPage(older);
       if (newer) this.timeline.addPage(newer);
       this.loading.value = 'ready';
-      this.readings.value++;
+      this.reloads.value++;
       this.draw();
       if (!newer || this.timeline.to >= Number(newer.headSeq ?? 0)) this.reachNewest();
     } catch (error) {
@@ -197,7 +198,7 @@ export class OpenRoom implements Watcher {
   }
 
   /** Shows the cached history until a router responds. */
-  private async showKept(generation: number): Promise<void> {
+  private async showCached(generation: number): Promise<void> {
     const page = await readHistory(this.id).catch(() => undefined);
     if (!page || generation !== this.generation || this.loading.peek() !== 'loading') return;
     this.timeline = new Timeline(me.peek(), Number(page.toSeq));
@@ -207,16 +208,16 @@ export class OpenRoom implements Watcher {
   }
 
   /** Caches the newest rows for offline use, unless the user has signed out. */
-  keep(): void {
+  saveToCache(): void {
     if (me.peek() && this.reached.peek() && !this.root)
-      void keepHistory(this.id, this.timeline.newest(KEPT_ROWS)).catch(() => undefined);
+      void saveHistory(this.id, this.timeline.newest(CACHED_ROWS)).catch(() => undefined);
   }
 
   older(): Promise<void> | undefined {
     if (this.hasOldest || this.loading.peek() !== 'ready') return undefined;
     return this.more(async () => {
       const part = { beforeSeq: String(this.timeline.from), pageSize: PAGE };
-      const near = this.root ? undefined : await this.read({ ...part, maxStaleness: NEAR });
+      const near = this.root ? undefined : await this.read({ ...part, maxStaleness: MAX_STALENESS });
       // A view that is older than the loaded events could show messages that have since been deleted.
       const page = near && Number(near.headSeq) >= this.timeline.to ? near : await this.read(part);
       return () => this.timeline.addPage(page);
@@ -256,8 +257,8 @@ export class OpenRoom implements Watcher {
 
   private async read(part: ListHistoryRequestJson): Promise<ListHistoryResponseJson & { asOf?: string }> {
     if (!this.root) return call('MessageService/ListHistory', { room: this.id, ...part });
-    const wanted = { room: this.id, rootSeq: String(this.root), ...part };
-    const page = await call<ListThreadResponseJson>('MessageService/ListThread', wanted);
+    const body = { room: this.id, rootSeq: String(this.root), ...part };
+    const page = await call<ListThreadResponseJson>('MessageService/ListThread', body);
     // The thread has no messages between this page and the requested seq, so extend the page's range up to that seq.
     return part.beforeSeq
       ? { ...page, fromSeq: page.fromSeq || String(this.root), toSeq: String(Number(part.beforeSeq) - 1) }
@@ -269,8 +270,8 @@ export class OpenRoom implements Watcher {
     watch(this.id, this.timeline.to, this);
   }
 
-  told(told: { event?: EventJson; gap?: GapJson }[]): void {
-    for (const { event, gap } of told) {
+  onEvents(items: { event?: EventJson; gap?: GapJson }[]): void {
+    for (const { event, gap } of items) {
       // Rows that are already shown may have been lost.
       if (event?.kind === 'room_restored' && Number(event.seq) > this.timeline.to) return this.reset();
       if (event) this.timeline.addEvent(event);
@@ -300,7 +301,7 @@ export class OpenRoom implements Watcher {
   private draw(): void {
     this.showRows();
     const first = this.find(this.root)?.event.sender;
-    if (first) began.set(this.writingPlace, first);
+    if (first) threadAuthors.set(this.writingPlace, first);
     // A thread's messages already arrive with their latest text.
     if (!this.root) for (const seq of this.timeline.missingEdits()) void this.readEdit(seq);
   }
@@ -310,26 +311,26 @@ export class OpenRoom implements Watcher {
     if (this.edits.has(seq)) return;
     this.edits.add(seq);
     const { events = [] } = await this.read({ afterSeq: String(seq - 1), pageSize: 1 });
-    for (const event of events) this.timeline.learnEdit(event);
+    for (const event of events) this.timeline.applyEdit(event);
     this.showRows();
   }
 
   /** Called on moving to the newest message. Skipped messages then count as read. */
   toNewest(): void {
-    this.isAside = false;
-    this.sought = 0;
+    this.skippedUnread = false;
+    this.targetSeq = 0;
   }
 
   /** Marks the visible rows and all earlier rows as read, unless a link skipped unread messages. */
-  saw(first: number, last: number): void {
+  markSeen(first: number, last: number): void {
     const rows = this.shown.peek();
     const [from, to] = [rows[first], rows[Math.min(last, rows.length - 1)]];
     if (!from || !to) return;
-    if (this.root) return open.get(this.id)?.sawThread(this.root, to.seq);
+    if (this.root) return open.get(this.id)?.markThreadSeen(this.root, to.seq);
     // The cached history may start far after the read mark.
     if (this.loading.peek() !== 'ready') return;
-    if (this.isAside && this.firstUnread() < from.seq) return;
-    this.isAside = false;
+    if (this.skippedUnread && this.firstUnread() < from.seq) return;
+    this.skippedUnread = false;
     if (this.markOnEntry && this.markOnEntry <= to.seq) {
       this.markOnEntry = 0;
       markUnread(this.id, 0);
@@ -340,7 +341,7 @@ export class OpenRoom implements Watcher {
   /**
    * Marks a thread as seen up to a reply, and advances the room's read mark to just before the first unread message.
    */
-  sawThread(root: number, seq: number): void {
+  markThreadSeen(root: number, seq: number): void {
     if (seq <= (this.seenInThreads.get(root) ?? 0)) return;
     this.seenInThreads.set(root, seq);
     if (seq > root) markRepliesRead(this.id, seq, root);
@@ -373,7 +374,7 @@ export class OpenRoom implements Watcher {
   }
 
   /** Called when the user enters the room. If there are unread messages, the list starts at the read position. */
-  entered(): void {
+  onEnter(): void {
     this.markOnEntry = roomOf(this.id).peek()?.marked ?? 0;
     // The read mark was moved elsewhere, such as on another device.
     if (this.readMark > this.marked) this.repliesAbove = this.readMark;
@@ -381,7 +382,7 @@ export class OpenRoom implements Watcher {
     const read = this.readUpTo();
     if (read === undefined) return;
     this.newAbove.value = read;
-    this.place = undefined;
+    this.savedAnchor = undefined;
     // If a link loaded another range last time, continuing from there would mark everything in between as read.
     const isElsewhere = this.timeline.from > read + 1 || this.timeline.to < read;
     if (this.loading.peek() !== 'ready' || !isElsewhere) return;
@@ -390,31 +391,31 @@ export class OpenRoom implements Watcher {
   }
 
   /** Called when the user leaves the room. The current messages are no longer shown as new on the next visit. */
-  left(): void {
+  onLeave(): void {
     this.newAbove.value = undefined;
-    this.sought = 0;
-    this.isAside = false;
-    this.keep();
+    this.targetSeq = 0;
+    this.skippedUnread = false;
+    this.saveToCache();
   }
 
   close(): void {
     this.generation++;
-    this.heedErasures();
-    this.heedRoom();
+    this.stopErasureEffect();
+    this.stopRoomEffect();
     unwatch(this.id, this);
   }
 }
 
 /** Returns the user-facing text of a refusal. */
 export function textOf({ reason, message, note = '' }: Fault): string {
-  const own = ownWords(reason);
-  return own ? `${own} ${note}`.trim() : sentence(message);
+  const translated = translateReason(reason);
+  return translated ? `${translated} ${note}`.trim() : sentence(message);
 }
 
 export function messageOf(error: unknown): string {
   if (error instanceof Refused) return textOf(error.fault);
-  if (isMissingPart(error)) {
-    void lookForRelease();
+  if (isChunkLoadError(error)) {
+    void checkForNewRelease();
     return `${t('part-missing')}. ${t('part-missing-text')}`;
   }
   console.error(error);
@@ -422,32 +423,32 @@ export function messageOf(error: unknown): string {
 }
 
 /** Returns the author of the thread that a message replies to, if known. `edits` is the seq of an edited message. */
-export function whomAnswers(place: string, edits = 0): string {
+export function threadAuthorOf(place: string, edits = 0): string {
   // From feature level 3, replies reach a thread's participants through the inbox, without a mention.
   if (hasLevel3.peek()) return '';
   const [room = '', thread] = place.split('/');
-  const here = open.get(room);
-  const root = thread ?? here?.find(edits)?.event.threadSeq ?? '';
-  return began.get(`${room}/${root}`) ?? here?.find(Number(root))?.event.sender ?? '';
+  const opened = open.get(room);
+  const root = thread ?? opened?.find(edits)?.event.threadSeq ?? '';
+  return threadAuthors.get(`${room}/${root}`) ?? opened?.find(Number(root))?.event.sender ?? '';
 }
 
 /** Returns a room if its messages are loaded. */
 export const openedRoom = (id = ''): OpenRoom | undefined => open.get(id);
 
 /** The authors of the root messages of threads that have been opened, by thread key. */
-const began = new Map<string, string>();
+const threadAuthors = new Map<string, string>();
 
 /** The number of recently opened rooms that stay loaded. */
-const KEPT = 6;
+const MAX_OPEN_ROOMS = 6;
 const open = new Map<string, OpenRoom>();
 
 export function openRoom(id: string): OpenRoom {
   const known = open.get(id) ?? new OpenRoom(id);
-  known.entered();
+  known.onEnter();
   open.delete(id);
   open.set(id, known);
   const oldest = open.keys().next().value as string;
-  if (open.size > KEPT) {
+  if (open.size > MAX_OPEN_ROOMS) {
     open.get(oldest)?.close();
     open.delete(oldest);
   }
@@ -455,5 +456,5 @@ export function openRoom(id: string): OpenRoom {
 }
 
 addEventListener('visibilitychange', () => {
-  if (document.hidden) for (const room of open.values()) room.keep();
+  if (document.hidden) for (const room of open.values()) room.saveToCache();
 });

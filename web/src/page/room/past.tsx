@@ -5,7 +5,7 @@ import type { ListHistoryResponseJson } from '../../gen/hansard/v1/message_pb.ts
 import { type Entry, Timeline } from '../../model/timeline.ts';
 import { call, me } from '../session.ts';
 import { t } from '../words.ts';
-import { tell } from './actions.ts';
+import { showError } from './actions.ts';
 import { Row } from './message.tsx';
 
 const PAGE = 100;
@@ -35,9 +35,9 @@ export function Past({ id }: { id: string }): VNode | null {
   const { timeline, rows } = read;
   return (
     <div class="rows">
-      {!timeline.isWhole && (
+      {!timeline.hasReachedStart && (
         <p class="system">
-          <button type="button" class="link" onClick={() => readBefore(timeline.from).catch(tell)}>
+          <button type="button" class="link" onClick={() => readBefore(timeline.from).catch(showError)}>
             {t('older')}
           </button>
         </p>
@@ -51,7 +51,7 @@ export function Past({ id }: { id: string }): VNode | null {
             isFirstNew={false}
             isActive={false}
             isInThread
-            isSought={false}
+            isTarget={false}
           />
         </div>
       ))}

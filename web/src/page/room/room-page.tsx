@@ -5,14 +5,14 @@ import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { isNotes, mayInvite, type Room } from '../../shared/news.ts';
 import { CallButton, mayCall } from '../calls/lazy.ts';
 import { cameFrom } from '../came-from.ts';
-import { DropPlace } from '../files/attach.tsx';
-import { Reach } from '../offices/lazy.ts';
+import { DropZone } from '../files/attach.tsx';
+import { ReachabilityBanner } from '../offices/lazy.ts';
 import { coversRoom, panel } from '../panel/open.ts';
 import { Panel } from '../panel/panel.tsx';
 import { Absent, PersonSummary } from '../people.tsx';
 import { preferences, toggle as toggleList } from '../preferences.ts';
 import { revisits } from '../route.ts';
-import { canSearch, canTalk, hasLevel3 } from '../server.ts';
+import { canSearch, hasLevel2, hasLevel3 } from '../server.ts';
 import { link, personOf, request, roomOf, roomsKnown, typing } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { lazy } from '../ui/lazy.tsx';
@@ -20,10 +20,10 @@ import { nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { Line } from '../ui/text.tsx';
 import { t } from '../words.ts';
-import { tell } from './actions.ts';
+import { showError } from './actions.ts';
 import { Composer } from './composer.tsx';
 import { MessageList } from './message-list.tsx';
-import { News } from './news.tsx';
+import { Announcer } from './news.tsx';
 import { type OpenRoom, openRoom } from './open-room.ts';
 import { RemoveDialog } from './remove-dialog.tsx';
 import { RoomIcon, titleOf } from './title.tsx';
@@ -33,10 +33,10 @@ const UnknownRoom = lazy(async () => (await import('../more.ts')).UnknownRoom);
 export function RoomPage({ id, at }: { id: string; at: number }): VNode {
   const room = roomOf(id).value;
   if (!room) return roomsKnown.value ? <UnknownRoom key={id} id={id} /> : <Loading />;
-  return <Known key={id} id={id} at={at} />;
+  return <KnownRoom key={id} id={id} at={at} />;
 }
 
-function Known({ id, at }: { id: string; at: number }): VNode {
+function KnownRoom({ id, at }: { id: string; at: number }): VNode {
   const open = useMemo(() => openRoom(id), [id]);
   useEffect(() => {
     if (!at) return;
@@ -46,7 +46,7 @@ function Known({ id, at }: { id: string; at: number }): VNode {
   useEffect(() => {
     panel.value = undefined;
     return () => {
-      open.left();
+      open.onLeave();
       cameFrom.value = undefined;
     };
   }, [open]);
@@ -55,7 +55,7 @@ function Known({ id, at }: { id: string; at: number }): VNode {
   const room = roomOf(id).value;
   return (
     <div class="room">
-      <DropPlace as="main" class="room-main" place={id}>
+      <DropZone as="main" class="room-main" place={id}>
         <Head id={id} />
         {room?.outside && (
           <p class="outside" role="note">
@@ -64,23 +64,23 @@ function Known({ id, at }: { id: string; at: number }): VNode {
         )}
         {state === 'ready' || state === 'kept' ? (
           isDrawn ? (
-            <MessageList key={open.readings.value} open={open} />
+            <MessageList key={open.reloads.value} open={open} />
           ) : (
             <div class="messages" />
           )
         ) : state === 'loading' ? (
-          <NotYet />
+          <RoomLoading />
         ) : (
           <Empty title={t('cannot-show')} text={state.refused} />
         )}
-        <Alone id={id} />
-        {room && Boolean(room.asOf || room.origin) && <Reach room={room} />}
+        <SoleMemberHint id={id} />
+        {room && Boolean(room.asOf || room.origin) && <ReachabilityBanner room={room} />}
         <footer class="room-foot">
           <Typing id={id} />
           {room?.archived ? <Archived room={room} /> : <Composer open={open} />}
         </footer>
-        <News open={open} />
-      </DropPlace>
+        <Announcer open={open} />
+      </DropZone>
       {panel.value && <Panel open={open} panel={panel.value} />}
       <RemoveDialog />
     </div>
@@ -91,14 +91,14 @@ function Known({ id, at }: { id: string; at: number }): VNode {
 function useDrawn(): boolean {
   const [isDrawn, setDrawn] = useState(false);
   useLayoutEffect(() => {
-    const soon = setTimeout(() => setDrawn(true));
-    return () => clearTimeout(soon);
+    const timer = setTimeout(() => setDrawn(true));
+    return () => clearTimeout(timer);
   }, []);
   return isDrawn;
 }
 
 /** The placeholder for a room without cached history, which needs a connection to load. */
-function NotYet(): VNode {
+function RoomLoading(): VNode {
   return link.value === 'offline' ? <Empty title={t('no-network')} text={t('room-not-kept')} /> : <Loading />;
 }
 
@@ -159,7 +159,7 @@ function Head({ id }: { id: string }): VNode | null {
           <Icon of={Files} />
         </button>
       )}
-      {canTalk.value && (
+      {hasLevel2.value && (
         <button
           type="button"
           class="icon-button"
@@ -191,7 +191,8 @@ function toggle(kind: 'details' | 'files' | 'pins'): void {
 
 function Archived({ room }: { room: Room }): VNode {
   const isOwner = room.role === 'ROLE_OWNER';
-  const unarchive = (): void => void request('RoomService/ArchiveRoom', { room: room.id, unarchive: true }).catch(tell);
+  const unarchive = (): void =>
+    void request('RoomService/ArchiveRoom', { room: room.id, unarchive: true }).catch(showError);
   return (
     <p class="closed-note">
       {t('archived-note')}{' '}
@@ -207,7 +208,7 @@ function Archived({ room }: { room: Room }): VNode {
 }
 
 /** Prompts the only member of a room to invite others. */
-function Alone({ id }: { id: string }): VNode | null {
+function SoleMemberHint({ id }: { id: string }): VNode | null {
   const room = roomOf(id).value;
   if (room && isNotes(room)) return <p class="alone">{t('notes-text')}</p>;
   if (room?.members !== 1 || room.peer || !mayInvite(room) || panel.value) return null;

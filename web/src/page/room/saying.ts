@@ -1,15 +1,15 @@
 // Turns the draft of a room or thread into a message.
 
-import { type Chosen, moveChosen } from '../../model/mentions.ts';
+import { movePicked, type PickedMention } from '../../model/mentions.ts';
 import { copyOfReply } from '../../model/reply-copy.ts';
 import type { SentFile } from '../../shared/news.ts';
-import { draftOf, editIn, endDraft, setDraft, type Writing } from '../drafts.ts';
+import { type DraftContent, draftOf, editKey, endDraft, setDraft } from '../drafts.ts';
 import { link, send } from '../session.ts';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { mayPostIn } from './actions.ts';
 import { mentionsIn } from './members.ts';
-import { whomAnswers } from './open-room.ts';
+import { threadAuthorOf } from './open-room.ts';
 
 export const SEND = 'MessageService/SendMessage';
 export const SCHEDULE = 'MessageService/ScheduleMessage';
@@ -18,16 +18,16 @@ export const SCHEDULE = 'MessageService/ScheduleMessage';
  * Trims surrounding whitespace. A multi-line text keeps the indentation of its first line, which may be code or a table
  * row, and the trailing tabs of its last line, which are empty cells.
  */
-export function trimmed({ text, chosen = [] }: Writing): { text: string; chosen: Chosen[] } {
+export function trimmed({ text, chosen = [] }: DraftContent): { text: string; chosen: PickedMention[] } {
   const lines = text.replace(/^(?:[^\S\n]*\n)+|(?:\n\s*| +)$/g, '');
-  const left = lines.includes('\n') ? lines : lines.trim();
-  return { text: left, chosen: moveChosen(chosen, text, left) };
+  const result = lines.includes('\n') ? lines : lines.trim();
+  return { text: result, chosen: movePicked(chosen, text, result) };
 }
 
 /** Sends a draft, or schedules it if `sendAt` is set. */
-export async function sayIn(
+export async function sendDraft(
   place: string,
-  writing: Writing,
+  writing: DraftContent,
   files: readonly SentFile[] = [],
   sendAt?: string,
 ): Promise<void> {
@@ -37,31 +37,31 @@ export async function sayIn(
   const body = {
     text,
     ...(threadSeq ? { threadSeq } : {}),
-    ...mentionsIn(room, text, chosen, whomAnswers(place)),
+    ...mentionsIn(room, text, chosen, threadAuthorOf(place)),
     ...(files.length ? { files: files.map(({ upload }) => upload.split('/').at(-1)) } : {}),
     ...(sendAt ? { sendAt } : { acknowledgeBy: writing.acknowledgeBy }),
   };
   const method = sendAt ? SCHEDULE : SEND;
   const sending = send(room, method, body, { place, files });
   if (writing.alsoToRoom && mayPostIn(room)) void send(room, method, { text: copyOfReply(place, text, files), sendAt });
-  await keepOrSay(place, sending);
+  await warnIfNotStored(place, sending);
 }
 
 /** Sends an edit of a message, unless the text is unchanged. */
-export async function changeIn(place: string, writing: Writing, isSame: boolean): Promise<void> {
+export async function sendEdit(place: string, writing: DraftContent, isSame: boolean): Promise<void> {
   const [room = ''] = place.split('/');
   const { text, chosen } = trimmed(writing);
-  const draft = editIn(place);
+  const draft = editKey(place);
   if (isSame) return setDraft(draft, { text: '' });
   endDraft(draft);
-  const answered = whomAnswers(place, writing.edits);
-  const body = { text, targetSeq: String(writing.edits), ...mentionsIn(room, text, chosen, answered) };
-  await keepOrSay(draft, send(room, 'MessageService/EditMessage', body, { place: draft }));
+  const repliedTo = threadAuthorOf(place, writing.edits);
+  const body = { text, targetSeq: String(writing.edits), ...mentionsIn(room, text, chosen, repliedTo) };
+  await warnIfNotStored(draft, send(room, 'MessageService/EditMessage', body, { place: draft }));
 }
 
 /** If the outbox could not be stored, deletes the draft separately, and warns an offline user that it is not saved. */
-async function keepOrSay(place: string, sending: Promise<boolean>): Promise<void> {
+async function warnIfNotStored(place: string, sending: Promise<boolean>): Promise<void> {
   if (await sending) return;
   if (!draftOf(place).text) setDraft(place, { text: '' });
-  if (link.peek() !== 'up') say(t('not-kept'));
+  if (link.peek() !== 'up') showToast(t('not-kept'));
 }

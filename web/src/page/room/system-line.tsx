@@ -39,17 +39,17 @@ interface Props {
   entry: Entry;
   isActive: boolean;
   /** Whether the row above is also a system line. */
-  goesOn: boolean;
+  isContinuation: boolean;
 }
 
-export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
+export function SystemLine({ entry, isActive, isContinuation }: Props): VNode {
   const { event, arrivals } = entry;
   const extras = writingExtras.value;
   // A removal without a sender was made by the policy.
   const kind = event.kind === 'removed' && !event.sender ? 'parted' : (event.kind ?? '');
   const followsOrigin = !event.sender && /parted|closed/.test(kind) && roomOf(event.room ?? '').peek()?.origin;
   const isOfBranch = kind.startsWith('branch_') || event.origin || followsOrigin;
-  const words = {
+  const args = {
     who: event.sender ? nameOf(personOf(event.sender).value) : t('system'),
     whom: event.person ? nameOf(personOf(event.person).value) : '',
     role: event.role ?? '',
@@ -63,7 +63,7 @@ export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
     direct: event.visibility === 'VISIBILITY_DIRECT' || !event.name ? 'yes' : 'no',
   };
   return (
-    <p class={goesOn ? 'system goes-on' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
+    <p class={isContinuation ? 'system goes-on' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
       {isOfBranch ? (
         <BranchEvent event={event} />
       ) : kind === 'room_restored' ? (
@@ -71,7 +71,7 @@ export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
       ) : arrivals && extras ? (
         <extras.Arrivals events={arrivals} />
       ) : (
-        t(KNOWN.has(kind) ? `event-${kind.replace('_', '-')}` : 'event-other', words)
+        t(KNOWN.has(kind) ? `event-${kind.replace('_', '-')}` : 'event-other', args)
       )}
       {entry.time > 0 && <time dateTime={new Date(entry.time).toISOString()}>{timeOf(entry.time)}</time>}
     </p>

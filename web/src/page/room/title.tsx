@@ -7,7 +7,7 @@ import { isNotes, type Room } from '../../shared/news.ts';
 import { personOf, roomOf, rooms } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { nameOf, seen } from '../ui/name.ts';
+import { nameOf, stripBidi } from '../ui/name.ts';
 import { language, t } from '../words.ts';
 
 export function RoomTitle({ id }: { id: string }): VNode {
@@ -27,7 +27,7 @@ export const namesOf = (people: readonly string[]): string =>
 
 export function titleOf(room: Room): string {
   if (room.peers) return isNotes(room) ? t('notes-to-self') : namesOf(room.peers);
-  return room.peer ? nameOf(personOf(room.peer).value) : seen(room.name);
+  return room.peer ? nameOf(personOf(room.peer).value) : stripBidi(room.name);
 }
 
 /** A computed signal, because sorting hundreds of rooms is slow. */

@@ -19,43 +19,43 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { type Place, reminding, type Saved, save, savedAt, unsave } from '../saved.ts';
-import { canTalk } from '../server.ts';
+import { hasLevel2 } from '../server.ts';
 import { me, roomOf } from '../session.ts';
 import { EmojiPicker } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext, isTouch } from '../ui/keys.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
-import { copyLink, edit, isWritable, pin, react, remove, showThread, showVersions, tell } from './actions.ts';
+import { copyLink, edit, isWritable, pin, react, remove, showError, showThread, showVersions } from './actions.ts';
 
-const QUICK = ['👍', '✅', '👀'];
+const QUICK_REACTIONS = ['👍', '✅', '👀'];
 
 /** The seq of the hovered or focused message. It is negated for a message in the thread panel. */
-const near = signal(0);
+const activeSeq = signal(0);
 
 /** Shows the toolbar on hover, focus or tap. A finger that only scrolls over messages is ignored. */
-export function comeNear(event: Event): void {
+export function showTools(event: Event): void {
   if (event.type === 'pointerover' && (event as PointerEvent).pointerType === 'touch') return;
   const row = (event.target as Element).closest<HTMLElement>('[data-seq]');
   // The toolbar stays at its message while a menu is open.
   if (row && !document.querySelector(':popover-open'))
-    near.value = Number(row.dataset.seq) * (row.closest('.thread') ? -1 : 1);
+    activeSeq.value = Number(row.dataset.seq) * (row.closest('.thread') ? -1 : 1);
 }
 
 /** Hides the toolbar. Ignores touch, where the pointer leaves on lifting the finger, before the click. */
-export function goAway(event: PointerEvent): void {
-  if (event.pointerType !== 'touch' && !document.querySelector(':popover-open, .tools :focus')) near.value = 0;
+export function hideTools(event: PointerEvent): void {
+  if (event.pointerType !== 'touch' && !document.querySelector(':popover-open, .tools :focus')) activeSeq.value = 0;
 }
 
 /** A click outside the messages hides the toolbar. */
 addEventListener('click', event => {
-  if (!(event.target as Element).closest('.messages, [popover], dialog')) near.value = 0;
+  if (!(event.target as Element).closest('.messages, [popover], dialog')) activeSeq.value = 0;
 });
 
 /** Handles keys in the toolbar: the arrows move between buttons, and Escape returns to the message. */
-function walk(event: KeyboardEvent): void {
+function onToolbarKey(event: KeyboardEvent): void {
   const toolbar = event.currentTarget as HTMLElement;
   // An open menu handles its own keys.
   if ((event.target as Element).parentElement !== toolbar) return;
@@ -80,17 +80,17 @@ interface ToolsProps {
 const placeOf = ({ event, seq }: Entry): Place => ({ room: event.room ?? '', seq: String(seq) });
 
 export function Tools({ entry, isInThread }: ToolsProps): VNode {
-  const kept = savedAt(placeOf(entry));
+  const saved = savedAt(placeOf(entry));
   return (
     <>
-      {kept && <SavedMark kept={kept} />}
-      {near.value === (isInThread ? -entry.seq : entry.seq) && <Near entry={entry} isInThread={isInThread} />}
+      {saved && <SavedMark saved={saved} />}
+      {activeSeq.value === (isInThread ? -entry.seq : entry.seq) && <Toolbar entry={entry} isInThread={isInThread} />}
     </>
   );
 }
 
 /** Marks a saved message. Unlike the toolbar, it is always shown. */
-function SavedMark({ kept: { remindAt } }: { kept: Saved }): VNode {
+function SavedMark({ saved: { remindAt } }: { saved: Saved }): VNode {
   return (
     <p class="saved-mark">
       <Icon of={Bookmark} size={12} />
@@ -99,7 +99,7 @@ function SavedMark({ kept: { remindAt } }: { kept: Saved }): VNode {
   );
 }
 
-function Near({ entry, isInThread }: ToolsProps): VNode {
+function Toolbar({ entry, isInThread }: ToolsProps): VNode {
   const isOwn = entry.event.sender === me.value;
   const room = roomOf(entry.event.room ?? '').value;
   const mayChange = isWritable(entry.event.room);
@@ -113,10 +113,10 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
   const own = (emoji: string): boolean => entry.reactions.some(({ reaction, own }) => own && reaction === emoji);
   const place = placeOf(entry);
   return (
-    <div ref={toolbar} class="tools" role="toolbar" aria-label={t('tools')} onKeyDown={walk}>
+    <div ref={toolbar} class="tools" role="toolbar" aria-label={t('tools')} onKeyDown={onToolbarKey}>
       {mayChange && (
         <>
-          {(isInThread ? QUICK.slice(0, 1) : QUICK).map(emoji => (
+          {(isInThread ? QUICK_REACTIONS.slice(0, 1) : QUICK_REACTIONS).map(emoji => (
             <button
               key={emoji}
               type="button"
@@ -141,7 +141,7 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
           </Popup>
         </>
       )}
-      {!isInThread && mayChange && canTalk.value && (
+      {!isInThread && mayChange && hasLevel2.value && (
         <button
           type="button"
           class="icon-button"
@@ -155,15 +155,15 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
       )}
       <Popup label={t('more')} button={<Icon of={Ellipsis} />} inTools>
         {close => {
-          const then = (act: () => void) => () => {
+          const then = (action: () => void) => () => {
             close();
-            act();
+            action();
           };
           // Focus the message first: a dialog restores the previous focus, and these buttons may be gone by then.
-          const fromMessage = (act: () => void) =>
+          const fromMessage = (action: () => void) =>
             then(() => {
               toolbar.current?.closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
-              act();
+              action();
             });
           return (
             <>
@@ -180,24 +180,24 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
                   {t('versions')}
                 </MenuItem>
               )}
-              {mayChange && canTalk.value && (
+              {mayChange && hasLevel2.value && (
                 <MenuItem icon={<Icon of={Pin} />} onClick={then(() => pin(entry, false))}>
                   {t('pin')}
                 </MenuItem>
               )}
-              {canTalk.value && (
+              {hasLevel2.value && (
                 <>
                   {savedAt(place) ? (
                     <MenuItem
                       icon={<Icon of={BookmarkX} />}
-                      onClick={then(() => unsave(place).then(() => say(t('unsaved')), tell))}
+                      onClick={then(() => unsave(place).then(() => showToast(t('unsaved')), showError))}
                     >
                       {t('unsave')}
                     </MenuItem>
                   ) : (
                     <MenuItem
                       icon={<Icon of={Bookmark} />}
-                      onClick={then(() => save(place).then(() => say(t('saved-for-later')), tell))}
+                      onClick={then(() => save(place).then(() => showToast(t('saved-for-later')), showError))}
                     >
                       {t('save-for-later')}
                     </MenuItem>

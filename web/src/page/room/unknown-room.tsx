@@ -3,11 +3,11 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
-import { go } from '../route.ts';
+import { navigate } from '../route.ts';
 import { call, refresh, request, unsent } from '../session.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { tell } from './actions.ts';
+import { showError } from './actions.ts';
 import { Past } from './past.tsx';
 import { UnsentRow } from './unsent.tsx';
 
@@ -16,20 +16,20 @@ export function UnknownRoom({ id }: { id: string }): VNode {
     <main class="scroller">
       <Past id={id} />
       {unsent.value.map(
-        one => one.room === id && one.refused && <UnsentRow key={one.id} unsent={one} goesOn={false} />,
+        item => item.room === id && item.refused && <UnsentRow key={item.id} unsent={item} isContinuation={false} />,
       )}
-      <Way id={id} />
+      <JoinPrompt id={id} />
     </main>
   );
 }
 
-function Way({ id }: { id: string }): VNode {
+function JoinPrompt({ id }: { id: string }): VNode {
   const [room, setRoom] = useState<RoomJson | 'none'>();
   useEffect(() => {
     call<{ room: RoomJson }>('RoomService/GetRoom', { room: id }).then(
-      answer => {
-        setRoom(answer.room);
-        if (answer.room.role) refresh();
+      response => {
+        setRoom(response.room);
+        if (response.room.role) refresh();
       },
       () => setRoom('none'),
     );
@@ -57,6 +57,6 @@ function Way({ id }: { id: string }): VNode {
 export function join(room: string): void {
   request('RoomService/JoinRoom', { room }).then(() => {
     refresh();
-    go(`/rooms/${room}`);
-  }, tell);
+    navigate(`/rooms/${room}`);
+  }, showError);
 }

@@ -14,24 +14,24 @@ import {
 import type { VNode } from 'preact';
 import { CONFIRM, HELD } from '../../session/fault.ts';
 import type { Unsent } from '../../shared/news.ts';
-import { isParting, parted } from '../parted.ts';
+import { blockedPerson, isPolicyBlock } from '../parted.ts';
 import { me, roomOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { writingExtras } from '../writing/lazy.ts';
-import { discard, reuse, sendAllTheSame, tryAgain } from './actions.ts';
+import { discard, moveToComposer, sendAnyway, tryAgain } from './actions.ts';
 import { textOf } from './open-room.ts';
 
-export function UnsentRow({ unsent, goesOn }: { unsent: Unsent; goesOn: boolean }): VNode {
+export function UnsentRow({ unsent, isContinuation }: { unsent: Unsent; isContinuation: boolean }): VNode {
   const { body, files = [], refused } = unsent;
   const extras = writingExtras.value;
   return (
-    <div class={`message unsent ${goesOn ? 'goes-on' : ''} ${refused ? 'refused' : ''}`}>
-      {goesOn ? <span class="aside" /> : <Avatar id={me.value} />}
+    <div class={`message unsent ${isContinuation ? 'goes-on' : ''} ${refused ? 'refused' : ''}`}>
+      {isContinuation ? <span class="aside" /> : <Avatar id={me.value} />}
       <div class="said">
-        {!goesOn && (
+        {!isContinuation && (
           <header>
             <strong>
               <PersonName id={me.value} />
@@ -49,7 +49,7 @@ export function UnsentRow({ unsent, goesOn }: { unsent: Unsent; goesOn: boolean 
           ))}
         </div>
         {refused ? (
-          <Why unsent={unsent} />
+          <RefusalNote unsent={unsent} />
         ) : (
           <span class="waiting" title={t('waiting')}>
             <Icon of={Clock3} size={14} />
@@ -62,7 +62,7 @@ export function UnsentRow({ unsent, goesOn }: { unsent: Unsent; goesOn: boolean 
 }
 
 /** Explains why a message was not sent, and offers the possible actions. */
-function Why({ unsent }: { unsent: Unsent }): VNode {
+function RefusalNote({ unsent }: { unsent: Unsent }): VNode {
   const fault = unsent.refused ?? { code: 2, reason: '', message: '' };
   const { reason, note } = fault;
   const peer = roomOf(unsent.room).value?.peer;
@@ -72,29 +72,31 @@ function Why({ unsent }: { unsent: Unsent }): VNode {
         <span>
           <Icon of={Eye} size={14} /> {t('held')} {note}
         </span>
-        <Act of={EyeOff} label={t('held-hide')} onClick={() => discard(unsent)} />
+        <ActionLink of={EyeOff} label={t('held-hide')} onClick={() => discard(unsent)} />
       </p>
     );
   }
-  const asks = reason === CONFIRM;
+  const needsConfirmation = reason === CONFIRM;
   return (
-    <p class={asks ? 'why calm' : 'why'} role="alert">
-      <span>{asks ? `${note || t('confirm-why')} ${t('confirm')}` : t('not-sent', { why: textOf(fault) })}</span>
-      {peer && isParting(fault) && (
-        <Act of={CircleQuestionMark} label={t('whom-to-ask-now')} onClick={() => (parted.value = peer)} />
+    <p class={needsConfirmation ? 'why calm' : 'why'} role="alert">
+      <span>
+        {needsConfirmation ? `${note || t('confirm-why')} ${t('confirm')}` : t('not-sent', { why: textOf(fault) })}
+      </span>
+      {peer && isPolicyBlock(fault) && (
+        <ActionLink of={CircleQuestionMark} label={t('whom-to-ask-now')} onClick={() => (blockedPerson.value = peer)} />
       )}
-      {asks ? (
-        <Act of={Send} label={t('send-all-the-same')} onClick={() => sendAllTheSame(unsent)} />
+      {needsConfirmation ? (
+        <ActionLink of={Send} label={t('send-all-the-same')} onClick={() => sendAnyway(unsent)} />
       ) : (
-        <Act of={RotateCcw} label={t('try-again')} onClick={() => tryAgain(unsent)} />
+        <ActionLink of={RotateCcw} label={t('try-again')} onClick={() => tryAgain(unsent)} />
       )}
-      {'text' in unsent.body && <Act of={Pencil} label={t('edit')} onClick={() => reuse(unsent)} />}
-      <Act of={Trash2} label={t('discard')} onClick={() => discard(unsent)} />
+      {'text' in unsent.body && <ActionLink of={Pencil} label={t('edit')} onClick={() => moveToComposer(unsent)} />}
+      <ActionLink of={Trash2} label={t('discard')} onClick={() => discard(unsent)} />
     </p>
   );
 }
 
-export function Act({ of, label, onClick }: { of: IconNode; label: string; onClick: () => void }): VNode {
+export function ActionLink({ of, label, onClick }: { of: IconNode; label: string; onClick: () => void }): VNode {
   return (
     <button type="button" class="link" onClick={onClick}>
       <Icon of={of} size={14} /> {label}

@@ -1,17 +1,18 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { changesOf } from '../../model/changes.ts';
+import { diffLines } from '../../model/changes.ts';
 import { t } from '../words.ts';
 
 /** The number of context lines shown around a change. */
-const AROUND = 3;
+const CONTEXT_LINES = 3;
 
 /** Shows a policy with line numbers, which error messages refer to. Differences from the active policy are marked. */
 export function Changes({ before, after }: { before: string; after: string }): VNode | null {
-  const lines = useMemo(() => changesOf(before.trimEnd(), after.trimEnd()), [before, after]);
+  const lines = useMemo(() => diffLines(before.trimEnd(), after.trimEnd()), [before, after]);
   if (!after.trim()) return null;
   const changed = lines.flatMap((line, at) => (line.in === 'both' ? [] : at));
-  const isShown = (at: number): boolean => !changed.length || changed.some(other => Math.abs(other - at) <= AROUND);
+  const isShown = (at: number): boolean =>
+    !changed.length || changed.some(other => Math.abs(other - at) <= CONTEXT_LINES);
   return (
     <>
       {changed.length > 0 && <p class="quiet">{t('rules-changes')}</p>}

@@ -7,16 +7,16 @@ import type { RehearsedRoomJson, RehearsePolicyResponseJson } from '../../gen/ha
 import { clusterNow } from '../../shared/clock.ts';
 import { namesOf } from '../operate/names.ts';
 import { readAll } from '../record/pages.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, me } from '../session.ts';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
 /** The maximum number of rooms shown. The most affected rooms come first. */
-const MOST = 50;
+const MAX_ROOMS = 50;
 
-interface Found {
+interface DryRunResult {
   rooms: RehearsedRoomJson[];
   /** Keyed by the name of the content rule. */
   rules: Map<string, { answer: string; messages: number }>;
@@ -26,11 +26,11 @@ interface Found {
 
 const weightOf = ({ stopped = '0', unread = '0' }: RehearsedRoomJson): number => Number(stopped) + Number(unread);
 
-async function rehearse(wanted: object): Promise<Found> {
-  const found: Found = { rooms: [], rules: new Map(), messages: 0, isPartial: false };
+async function dryRun(body: object): Promise<DryRunResult> {
+  const found: DryRunResult = { rooms: [], rules: new Map(), messages: 0, isPartial: false };
   let pageToken = '';
   do {
-    const page: RehearsePolicyResponseJson = await call('PolicyService/RehearsePolicy', { ...wanted, pageToken });
+    const page: RehearsePolicyResponseJson = await call('PolicyService/RehearsePolicy', { ...body, pageToken });
     found.rooms.push(...(page.rooms ?? []));
     for (const { name = '', answer = '', messages = '0' } of page.rules ?? []) {
       found.rules.set(name, { answer, messages: (found.rules.get(name)?.messages ?? 0) + Number(messages) });
@@ -54,19 +54,19 @@ async function readCases(): Promise<string[]> {
   return [...new Set(scopes.filter(reads).map(scope => scope.case ?? ''))];
 }
 
-export function Rehearsal({ text }: { text: string }): VNode {
+export function DryRun({ text }: { text: string }): VNode {
   const [cases, setCases] = useState<string[]>();
-  const [found, setFound] = useState<Found>();
+  const [found, setFound] = useState<DryRunResult>();
   const [isBusy, setBusy] = useState(false);
   const [fault, setFault] = useState('');
-  useEffect(() => void readCases().then(setCases, tell), []);
+  useEffect(() => void readCases().then(setCases, showError), []);
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const look = { case: form.get('case'), reason: String(form.get('reason')).trim() };
     setBusy(true);
     setFault('');
-    await rehearse({ text, look, days: Number(form.get('days')) }).then(setFound, error => setFault(messageOf(error)));
+    await dryRun({ text, look, days: Number(form.get('days')) }).then(setFound, error => setFault(messageOf(error)));
     setBusy(false);
   };
   if (!cases) return <Loading />;
@@ -109,7 +109,7 @@ export function Rehearsal({ text }: { text: string }): VNode {
   );
 }
 
-function Result({ found: { rooms, rules, messages, isPartial } }: { found: Found }): VNode {
+function Result({ found: { rooms, rules, messages, isPartial } }: { found: DryRunResult }): VNode {
   const stopped = rooms.reduce((sum, room) => sum + Number(room.stopped ?? 0), 0);
   return (
     <>
@@ -125,7 +125,7 @@ function Result({ found: { rooms, rules, messages, isPartial } }: { found: Found
             </div>
           </li>
         ))}
-        {rooms.slice(0, MOST).map(({ room = {}, stopped = '0', unread = '0' }) => (
+        {rooms.slice(0, MAX_ROOMS).map(({ room = {}, stopped = '0', unread = '0' }) => (
           <li key={room.room}>
             <div>
               <strong>{room.name || t('direct-talk')}</strong>

@@ -3,17 +3,17 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GetPolicyResponseJson, ProposePolicyResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
 import { dateOf } from '../../model/time.ts';
-import { acts, readActs } from '../acts.ts';
-import { Acts } from '../operate/acts.tsx';
+import { approvalRequests, loadApprovalRequests } from '../acts.ts';
+import { ApprovalRequests } from '../operate/acts.tsx';
 import { messageOf } from '../room/open-room.ts';
-import { asked, go } from '../route.ts';
+import { navigate, queryParams } from '../route.ts';
 import { call, request } from '../session.ts';
 import { Page } from '../ui/page.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { Changes } from './changes.tsx';
-import { Rehearsal } from './rehearsal.tsx';
+import { DryRun } from './rehearsal.tsx';
 import { Splits } from './splits.tsx';
 import { Table } from './table.tsx';
 
@@ -36,29 +36,29 @@ const EXAMPLE = `# [segments.support]
 /** Keyed by the version that each draft is based on. */
 const drafts = new Map<number, string>();
 
-type Book = Required<Pick<GetPolicyResponseJson, 'version' | 'text'>> & { since?: string | undefined };
+type PolicyVersion = Required<Pick<GetPolicyResponseJson, 'version' | 'text'>> & { since?: string | undefined };
 
-async function readBook(version: number): Promise<Book> {
+async function loadPolicy(version: number): Promise<PolicyVersion> {
   const found = await call<GetPolicyResponseJson>('PolicyService/GetPolicy', { version: String(version) });
   return { version: found.version ?? '0', text: found.text ?? '', since: found.since };
 }
 
 export function Rules(): VNode {
-  const [force, setForce] = useState<Book>();
+  const [active, setActive] = useState<PolicyVersion>();
   const [fault, setFault] = useState('');
   // The active policy changes when a request is approved.
   useEffect(() => {
-    readBook(0).then(setForce, error => setFault(messageOf(error)));
-  }, [acts.value]);
-  const newest = force ? (versionsOf(force)[0] ?? 0) : 0;
-  const wanted = Number(asked().get('version') ?? force?.version) || newest;
+    loadPolicy(0).then(setActive, error => setFault(messageOf(error)));
+  }, [approvalRequests.value]);
+  const newest = active ? (versionsOf(active)[0] ?? 0) : 0;
+  const requested = Number(queryParams().get('version') ?? active?.version) || newest;
   return (
     <Page title={t('rules')}>
-      <Acts only="putUpBook" />
+      <ApprovalRequests only="putUpBook" />
       {fault ? (
         <Empty title={t('cannot-show')} text={fault} />
-      ) : force ? (
-        <Version key={wanted} version={wanted} force={force} />
+      ) : active ? (
+        <Version key={requested} version={requested} active={active} />
       ) : (
         <Loading />
       )}
@@ -67,9 +67,9 @@ export function Rules(): VNode {
 }
 
 /** Returns all versions that were ever proposed, newest first. */
-function versionsOf(force: Book): number[] {
-  const proposed = acts.value.map(({ what }) => Number(what?.putUpBook?.version ?? 0));
-  const newest = Math.max(Number(force.version), ...proposed, Number(asked().get('version') ?? 0));
+function versionsOf(active: PolicyVersion): number[] {
+  const proposed = approvalRequests.value.map(({ what }) => Number(what?.putUpBook?.version ?? 0));
+  const newest = Math.max(Number(active.version), ...proposed, Number(queryParams().get('version') ?? 0));
   return Array.from({ length: newest }, (_, at) => newest - at);
 }
 
@@ -84,36 +84,36 @@ function useDraft(version: number): [string | undefined, (text: string | undefin
   return [draft, change];
 }
 
-function Version({ version, force }: { version: number; force: Book }): VNode {
-  const isForce = version === Number(force.version);
-  const [other, setOther] = useState<Book>();
-  const book = isForce ? force : other;
+function Version({ version, active }: { version: number; active: PolicyVersion }): VNode {
+  const isActive = version === Number(active.version);
+  const [other, setOther] = useState<PolicyVersion>();
+  const policy = isActive ? active : other;
   const [draft, setDraft] = useDraft(version);
-  const [isRehearsing, setRehearsing] = useState(false);
+  const [showsDryRun, setShowsDryRun] = useState(false);
   const [fault, setFault] = useState('');
   const [checked, setChecked] = useState<string>();
   const [isBusy, setBusy] = useState(false);
   useEffect(() => {
-    if (!isForce) readBook(version).then(setOther, error => setFault(messageOf(error)));
-  }, [version, isForce]);
-  if (!book) return fault ? <Empty title={t('cannot-show')} text={fault} /> : <Loading />;
+    if (!isActive) loadPolicy(version).then(setOther, error => setFault(messageOf(error)));
+  }, [version, isActive]);
+  if (!policy) return fault ? <Empty title={t('cannot-show')} text={fault} /> : <Loading />;
 
-  const text = draft ?? book.text;
+  const text = draft ?? policy.text;
   const propose = async (): Promise<void> => {
     setBusy(true);
     setFault('');
     try {
       const { act } = await request<ProposePolicyResponseJson>('PolicyService/ProposePolicy', { text });
-      say(t('act-asked'));
+      showToast(t('act-asked'));
       setDraft(undefined);
-      readActs();
-      go(`/rules?version=${act?.what?.putUpBook?.version ?? ''}`);
+      loadApprovalRequests();
+      navigate(`/rules?version=${act?.what?.putUpBook?.version ?? ''}`);
     } catch (error) {
       setFault(messageOf(error));
     }
     setBusy(false);
   };
-  const versions = versionsOf(force);
+  const versions = versionsOf(active);
   return (
     <>
       <div class="beside spread">
@@ -122,25 +122,25 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
           <select
             class="narrow"
             aria-label={t('rules-version')}
-            onChange={event => go(`/rules?version=${event.currentTarget.value}`)}
+            onChange={event => navigate(`/rules?version=${event.currentTarget.value}`)}
           >
-            {versions.map(one => (
-              <option key={one} value={one} selected={one === version}>
-                {t('rules-number', { version: one, force: one === Number(force.version) ? 'yes' : 'no' })}
+            {versions.map(number => (
+              <option key={number} value={number} selected={number === version}>
+                {t('rules-number', { version: number, force: number === Number(active.version) ? 'yes' : 'no' })}
               </option>
             ))}
           </select>
         )}
       </div>
       {version > 0 && (
-        <p>{book.since ? t('rules-since', { day: dateOf(Date.parse(book.since)) }) : t('rules-never')}</p>
+        <p>{policy.since ? t('rules-since', { day: dateOf(Date.parse(policy.since)) }) : t('rules-never')}</p>
       )}
-      {draft === undefined && book.text && <Table key={book.version} text={book.text} />}
+      {draft === undefined && policy.text && <Table key={policy.version} text={policy.text} />}
       {draft === undefined ? (
-        book.text && (
-          <details class="whole-book" open={!isForce}>
+        policy.text && (
+          <details class="whole-book" open={!isActive}>
             <summary>{t('rules-as-text')}</summary>
-            <Changes before={isForce || !force.text ? book.text : force.text} after={book.text} />
+            <Changes before={isActive || !active.text ? policy.text : active.text} after={policy.text} />
           </details>
         )
       ) : (
@@ -152,7 +152,7 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
           onInput={event => {
             setDraft(event.currentTarget.value);
             setChecked(undefined);
-            setRehearsing(false);
+            setShowsDryRun(false);
           }}
         />
       )}
@@ -163,7 +163,7 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
       )}
       <div class="beside wraps">
         {draft === undefined ? (
-          <button type="button" class="button primary" onClick={() => setDraft(book.text || EXAMPLE)}>
+          <button type="button" class="button primary" onClick={() => setDraft(policy.text || EXAMPLE)}>
             {t(version ? 'rules-edit' : 'rules-write')}
           </button>
         ) : (
@@ -187,18 +187,18 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
           </button>
         )}
         {text.trim() && (
-          <button type="button" class="button" onClick={() => setRehearsing(true)}>
+          <button type="button" class="button" onClick={() => setShowsDryRun(true)}>
             {t('rules-rehearse')}
           </button>
         )}
-        {isForce && version > 0 && draft === undefined && (
+        {isActive && version > 0 && draft === undefined && (
           <button type="button" class="button" onClick={() => setChecked('')}>
             {t('rules-check-ended')}
           </button>
         )}
       </div>
       {checked !== undefined && <Splits key={checked} text={checked} />}
-      {isRehearsing && <Rehearsal text={text} />}
+      {showsDryRun && <DryRun text={text} />}
     </>
   );
 }

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CheckPolicyResponseJson, EndingRuleJson, SplitRoomJson } from '../../gen/hansard/v1/policy_pb.ts';
-import { MOST_NAMES, namesOf } from '../operate/names.ts';
+import { MAX_NAMES, namesOf } from '../operate/names.ts';
 import { Unreviewed } from '../operate/unreviewed.tsx';
 import { messageOf } from '../room/open-room.ts';
 import { call } from '../session.ts';
@@ -9,7 +9,7 @@ import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 
 /** The maximum number of affected rooms that are loaded and listed. */
-const MOST = 200;
+const MAX_ROOMS = 200;
 
 /**
  * Lists the rooms and DMs that would lose members under a policy. With an empty text, lists the active rules that
@@ -21,22 +21,22 @@ export function Splits({ text }: { text: string }): VNode {
   const [unreviewed, setUnreviewed] = useState<EndingRuleJson[]>([]);
   const [fault, setFault] = useState('');
   useEffect(() => {
-    let isWanted = true;
+    let isCurrent = true;
     const read = async (): Promise<void> => {
       const rooms: SplitRoomJson[] = [];
       let pageToken = '';
       do {
         const page = await call<CheckPolicyResponseJson>('PolicyService/CheckPolicy', { text, pageToken });
         rooms.push(...(page.rooms ?? []));
-        if (isWanted && page.ending) setEnding(page.ending);
-        if (isWanted && page.unreviewed) setUnreviewed(page.unreviewed);
+        if (isCurrent && page.ending) setEnding(page.ending);
+        if (isCurrent && page.unreviewed) setUnreviewed(page.unreviewed);
         pageToken = page.nextPageToken ?? '';
-      } while (pageToken && isWanted && rooms.length < MOST);
-      if (isWanted) setFound(rooms);
+      } while (pageToken && isCurrent && rooms.length < MAX_ROOMS);
+      if (isCurrent) setFound(rooms);
     };
-    read().catch(error => isWanted && setFault(messageOf(error)));
+    read().catch(error => isCurrent && setFault(messageOf(error)));
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [text]);
   if (fault)
@@ -60,9 +60,9 @@ export function Splits({ text }: { text: string }): VNode {
           <Unreviewed rule={rule} />
         </p>
       ))}
-      <h2>{t('rules-splits', { rooms: found.length, most: found.length >= MOST ? 'yes' : 'no' })}</h2>
+      <h2>{t('rules-splits', { rooms: found.length, most: found.length >= MAX_ROOMS ? 'yes' : 'no' })}</h2>
       <ul class="lines">
-        {found.slice(0, MOST).map(room => (
+        {found.slice(0, MAX_ROOMS).map(room => (
           <Split key={room.room} room={room} />
         ))}
       </ul>
@@ -72,7 +72,7 @@ export function Splits({ text }: { text: string }): VNode {
 
 function Split({ room: { name, members, leaving = [] } }: { room: SplitRoomJson }): VNode {
   const names = namesOf(leaving);
-  const more = Math.max(0, leaving.length - MOST_NAMES);
+  const more = Math.max(0, leaving.length - MAX_NAMES);
   return (
     <li>
       <div>

@@ -3,11 +3,11 @@ import type { VNode } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { ListGroupMembersResponseJson, PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 import {
-  type Book,
-  judgeAll,
-  type Kind,
-  kindsOf,
-  readBook,
+  type Audience,
+  audiencesOf,
+  evaluateAll,
+  type Policy,
+  parsePolicy,
   type Segment,
   type Verdict,
   ZONES,
@@ -19,7 +19,7 @@ import { call } from '../session.ts';
 import { t } from '../words.ts';
 
 /** The number of a group's members that are sampled to find its zones. */
-const MEMBERS = 200;
+const SAMPLE_SIZE = 200;
 
 const zoneOf = ({ zone }: PersonJson): Zone =>
   zone === 'ZONE_DMZ' ? 'dmz' : zone === 'ZONE_OUTSIDE' ? 'outside' : 'inside';
@@ -29,8 +29,8 @@ async function zonesIn({ groups, people }: Segment): Promise<Zone[]> {
   const members = groups.map(async name => {
     const group = known.find(group => group.name === name)?.id;
     if (!group) return [];
-    const wanted = { group, pageSize: MEMBERS };
-    return (await call<ListGroupMembersResponseJson>('PersonService/ListGroupMembers', wanted)).people ?? [];
+    const body = { group, pageSize: SAMPLE_SIZE };
+    return (await call<ListGroupMembersResponseJson>('PersonService/ListGroupMembers', body)).people ?? [];
   });
   const named = people.map(async name =>
     (await findPeople(name)).filter(({ id, userName }) => id === name || userName === name),
@@ -40,22 +40,22 @@ async function zonesIn({ groups, people }: Segment): Promise<Zone[]> {
 }
 
 export function Table({ text }: { text: string }): VNode | null {
-  const book = useMemo(() => readBook(text), [text]);
+  const policy = useMemo(() => parsePolicy(text), [text]);
   const [zones, setZones] = useState<ReadonlyMap<string, Zone[]>>(new Map());
-  const [chosen, choose] = useState<[Kind, Kind]>();
+  const [chosen, choose] = useState<[Audience, Audience]>();
   useEffect(() => {
-    let isWanted = true;
-    const all = book.segments.map(async segment => [segment.name, await zonesIn(segment)] as const);
+    let isCurrent = true;
+    const all = policy.segments.map(async segment => [segment.name, await zonesIn(segment)] as const);
     Promise.all(all).then(
-      found => isWanted && setZones(new Map(found)),
+      found => isCurrent && setZones(new Map(found)),
       () => undefined,
     );
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
-  }, [book]);
-  const kinds = kindsOf(book, ({ name }) => (zones.get(name)?.length ? (zones.get(name) ?? []) : ['inside']));
-  if (!book.rules.length) return null;
+  }, [policy]);
+  const audiences = audiencesOf(policy, ({ name }) => (zones.get(name)?.length ? (zones.get(name) ?? []) : ['inside']));
+  if (!policy.rules.length) return null;
   return (
     <section>
       <h2>{t('sides')}</h2>
@@ -65,19 +65,19 @@ export function Table({ text }: { text: string }): VNode | null {
           <thead>
             <tr>
               <td />
-              {kinds.map(({ name }) => (
+              {audiences.map(({ name }) => (
                 <th key={name} scope="col">
-                  {nameOfKind(name)}
+                  {nameOfAudience(name)}
                 </th>
               ))}
             </tr>
           </thead>
           <tbody>
-            {kinds.map(one => (
+            {audiences.map(one => (
               <tr key={one.name}>
-                <th scope="row">{nameOfKind(one.name)}</th>
-                {kinds.map(other => (
-                  <Cell key={other.name} found={judgeAll(book, one, other)} onClick={() => choose([one, other])} />
+                <th scope="row">{nameOfAudience(one.name)}</th>
+                {audiences.map(other => (
+                  <Cell key={other.name} found={evaluateAll(policy, one, other)} onClick={() => choose([one, other])} />
                 ))}
               </tr>
             ))}
@@ -85,7 +85,7 @@ export function Table({ text }: { text: string }): VNode | null {
         </table>
       </div>
       <p class="quiet" role="status">
-        {chosen ? <Why book={book} pair={chosen} /> : t('sides-hint')}
+        {chosen ? <Explanation policy={policy} pair={chosen} /> : t('sides-hint')}
       </p>
     </section>
   );
@@ -106,11 +106,11 @@ function Cell({ found, onClick }: { found: Verdict[]; onClick: () => void }): VN
   );
 }
 
-function Why({ book, pair: [one, other] }: { book: Book; pair: [Kind, Kind] }): VNode {
+function Explanation({ policy, pair: [one, other] }: { policy: Policy; pair: [Audience, Audience] }): VNode {
   return (
     <>
-      <strong>{t('sides-pair', { one: nameOfKind(one.name), other: nameOfKind(other.name) })}</strong>{' '}
-      {judgeAll(book, one, other).map(({ meeting, rule }) => (
+      <strong>{t('sides-pair', { one: nameOfAudience(one.name), other: nameOfAudience(other.name) })}</strong>{' '}
+      {evaluateAll(policy, one, other).map(({ meeting, rule }) => (
         <span key={meeting + rule?.name}>
           {t('sides-why', { meeting })} {rule && t('sides-rule', { rule: rule.name })}. {rule?.note}{' '}
         </span>
@@ -119,5 +119,5 @@ function Why({ book, pair: [one, other] }: { book: Book; pair: [Kind, Kind] }): 
   );
 }
 
-const nameOfKind = (name: string): string =>
+const nameOfAudience = (name: string): string =>
   (ZONES as readonly string[]).includes(name) ? t('zone', { zone: name }) : name;

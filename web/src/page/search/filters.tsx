@@ -16,7 +16,7 @@ import { PersonPicker } from '../ui/person-picker.tsx';
 import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
 
-const MOST_ROOMS = 8;
+const MAX_ROOMS = 8;
 const DAY_MS = 86_400_000;
 /** The preset date ranges, as days before today. */
 const SPANS = [0, 6, 29];
@@ -28,20 +28,22 @@ interface Props {
 
 export function Filters({ query, change }: Props): VNode {
   const { from, in: within, since, until, toMe, withFile, best } = query;
-  const without = (all: string[], one: string): string[] => all.filter(other => other !== one);
+  const without = (all: string[], id: string): string[] => all.filter(other => other !== id);
   return (
     <div class="filters">
       {from.map(id => (
-        <Chosen key={id} onClick={() => change({ from: without(from, id) })}>
+        <ActiveFilter key={id} onClick={() => change({ from: without(from, id) })}>
           {t('from-person', { name: id === me.value ? t('me') : nameOf(personOf(id).value) })}
-        </Chosen>
+        </ActiveFilter>
       ))}
       {within.map(id => (
-        <Chosen key={id} onClick={() => change({ in: without(within, id) })}>
+        <ActiveFilter key={id} onClick={() => change({ in: without(within, id) })}>
           {t('in-room', { name: RoomTitle.text(id) || '…' })}
-        </Chosen>
+        </ActiveFilter>
       ))}
-      {(since || until) && <Chosen onClick={() => change({ since: '', until: '' })}>{spanText(since, until)}</Chosen>}
+      {(since || until) && (
+        <ActiveFilter onClick={() => change({ since: '', until: '' })}>{spanText(since, until)}</ActiveFilter>
+      )}
       <Popup
         label={t('said-by')}
         class="chip"
@@ -51,7 +53,7 @@ export function Filters({ query, change }: Props): VNode {
       >
         {close => (
           <PersonPicker
-            withReader
+            withSelf
             onPick={person => {
               close();
               change({ from: [...without(from, person), person] });
@@ -115,7 +117,7 @@ function Labelled({ icon, text }: { icon: typeof Hash; text: string }): VNode {
 }
 
 /** An active filter, which a click removes. */
-function Chosen({ onClick, children }: { onClick: () => void; children: ComponentChildren }): VNode {
+function ActiveFilter({ onClick, children }: { onClick: () => void; children: ComponentChildren }): VNode {
   return (
     <button type="button" class="chip chosen" title={t('take-filter')} onClick={onClick}>
       {children} <Icon of={X} size={14} />
@@ -125,21 +127,21 @@ function Chosen({ onClick, children }: { onClick: () => void; children: Componen
 }
 
 function spanText(since: string, until: string): string {
-  const say = (day: string): string => dateOf(Date.parse(`${day}T12:00`));
-  if (since === until) return say(since);
+  const format = (day: string): string => dateOf(Date.parse(`${day}T12:00`));
+  if (since === until) return format(since);
   return t('span', {
-    since: since && say(since),
-    until: until && say(until),
+    since: since && format(since),
+    until: until && format(until),
     open: !until ? 'end' : since ? 'no' : 'begin',
   });
 }
 
 function RoomPicker({ onPick }: { onPick: (room: string) => void }): VNode {
-  const [words, setWords] = useState('');
+  const [query, setQuery] = useState('');
   const found = rooms.value
-    .filter(room => matches(titleOf(room), words))
+    .filter(room => matches(titleOf(room), query))
     .sort((a, b) => b.active - a.active || titleOf(a).localeCompare(titleOf(b)));
-  const items = found.slice(0, MOST_ROOMS).map(room => ({
+  const items = found.slice(0, MAX_ROOMS).map(room => ({
     key: room.id,
     pick: () => onPick(room.id),
     content: (
@@ -148,7 +150,7 @@ function RoomPicker({ onPick }: { onPick: (room: string) => void }): VNode {
       </>
     ),
   }));
-  return <Choice label={t('find-room')} words={words} onWords={setWords} items={items} />;
+  return <Choice label={t('find-room')} query={query} onQuery={setQuery} items={items} />;
 }
 
 interface DaysProps {

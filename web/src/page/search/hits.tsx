@@ -3,7 +3,7 @@ import { MessageSquareReply, Paperclip } from 'lucide';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { SearchHitJson } from '../../gen/hansard/v1/search_pb.ts';
-import { saidWith } from '../../model/files.ts';
+import { captionOf } from '../../model/files.ts';
 import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Room } from '../../shared/news.ts';
@@ -13,12 +13,12 @@ import { roomOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
-import { seen } from '../ui/name.ts';
+import { stripBidi } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { opened } from './found.ts';
 
 /** A search without terms returns no excerpt, so this many leading characters are shown instead. */
-const LONGEST = 240;
+const MAX_PREVIEW_LENGTH = 240;
 
 interface Props {
   hits: SearchHitJson[];
@@ -62,7 +62,7 @@ export function Hits({ hits, address, toField }: Props): VNode {
 }
 
 /** Returns the room's name, or a description of the DM. */
-function placeOf(room: Room, sender: string): string {
+function roomLabel(room: Room, sender: string): string {
   if (!room.peer) return titleOf(room);
   return room.peer === sender ? t('direct-talk') : t('direct-with', { name: titleOf(room) });
 }
@@ -79,7 +79,7 @@ function Hit({ hit: { event = {}, excerpt = [] } }: { hit: SearchHitJson }): VNo
             <PersonName id={sender} />
           </strong>
           <span>
-            {known && `${placeOf(known, sender)} · `}
+            {known && `${roomLabel(known, sender)} · `}
             <time dateTime={time}>{dayAndTimeOf(Date.parse(time))}</time>
           </span>
           {threadSeq && threadSeq !== '0' && (
@@ -89,16 +89,16 @@ function Hit({ hit: { event = {}, excerpt = [] } }: { hit: SearchHitJson }): VNo
             </span>
           )}
         </p>
-        {saidWith(text, files) && (
+        {captionOf(text, files) && (
           <p>
             {excerpt.length
               ? excerpt.map(({ text, match }) => (match ? <mark>{text}</mark> : text))
-              : plainText(text).slice(0, LONGEST)}
+              : plainText(text).slice(0, MAX_PREVIEW_LENGTH)}
           </p>
         )}
         {files.map(({ name }, at) => (
           <span key={at} class="hit-file">
-            <Icon of={Paperclip} size={14} /> <span class="name">{seen(name ?? '')}</span>
+            <Icon of={Paperclip} size={14} /> <span class="name">{stripBidi(name ?? '')}</span>
           </span>
         ))}
       </div>

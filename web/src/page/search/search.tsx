@@ -2,34 +2,35 @@
 import { ArrowLeft, Search as Glass } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { addressOf, type Query, readQuery, wordOf } from '../../model/search.ts';
+import { partialFilter, type Query, readQuery, searchUrl } from '../../model/search.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { asked, go } from '../route.ts';
+import { navigate, queryParams } from '../route.ts';
 import { hasLevel3 } from '../server.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { Filters } from './filters.tsx';
-import { type Found, found, look, lookOn } from './found.ts';
+import { loadMoreResults, runSearch, type SearchResults, searchResults } from './found.ts';
 import { Hits } from './hits.tsx';
 import { useSuggestions } from './suggest.tsx';
 
 /** The debounce delay while typing. */
-const PAUSE_MS = 200;
+const DEBOUNCE_MS = 200;
 /** The index normally lags by seconds. A larger lag is shown to the user. */
-const BEHIND_MS = 30_000;
+const MAX_LAG_MS = 30_000;
 
 export function Search(): VNode {
-  const query = readQuery(asked());
-  const address = addressOf(query);
+  const query = readQuery(queryParams());
+  const address = searchUrl(query);
   const field = useRef<HTMLInputElement>(null);
-  useEffect(() => look(query), [address]);
+  useEffect(() => runSearch(query), [address]);
   // When the user returns to existing results, leave the focus in the list.
   useEffect(() => {
-    if (!found.peek().hits.length) field.current?.focus();
+    if (!searchResults.peek().hits.length) field.current?.focus();
   }, []);
-  const change = (change: Partial<Query>): void => go(addressOf({ ...readQuery(asked()), ...change }), true);
+  const change = (change: Partial<Query>): void =>
+    navigate(searchUrl({ ...readQuery(queryParams()), ...change }), true);
   const down = (event: KeyboardEvent): void => {
     const first = document.querySelector<HTMLElement>('.hits a');
     if (event.key !== 'ArrowDown' || !first) return;
@@ -47,7 +48,7 @@ export function Search(): VNode {
       </header>
       <Filters query={query} change={change} />
       <div class="page-content found">
-        <Content query={query} found={found.value} toField={() => field.current?.focus()} />
+        <Content query={query} found={searchResults.value} toField={() => field.current?.focus()} />
       </div>
     </main>
   );
@@ -64,25 +65,25 @@ interface FieldProps {
 function Field({ field, query, change, onKeyDown }: FieldProps): VNode {
   const { text } = query;
   const [typed, setTyped] = useState(text);
-  const given = useRef(text);
-  const give = (): void => {
-    given.current = typed;
+  const submitted = useRef(text);
+  const submit = (): void => {
+    submitted.current = typed;
     change({ text: typed });
   };
   useEffect(() => {
     // A partially typed filter would find nothing.
-    if (typed === given.current || wordOf(typed)) return;
-    const soon = setTimeout(give, PAUSE_MS);
-    return () => clearTimeout(soon);
+    if (typed === submitted.current || partialFilter(typed)) return;
+    const timer = setTimeout(submit, DEBOUNCE_MS);
+    return () => clearTimeout(timer);
   }, [typed]);
   // The text changed through the URL, for example with the browser's Back button.
   useEffect(() => {
-    if (text === given.current) return;
-    given.current = text;
+    if (text === submitted.current) return;
+    submitted.current = text;
     setTyped(text);
   }, [text]);
-  const suggestions = useSuggestions(typed === given.current ? '' : typed, (filter, id, rest) => {
-    given.current = rest;
+  const suggestions = useSuggestions(typed === submitted.current ? '' : typed, (filter, id, rest) => {
+    submitted.current = rest;
     setTyped(rest);
     if (filter === 'has') change({ text: rest, [id]: true });
     else change({ text: rest, [filter]: [...query[filter].filter(other => other !== id), id] });
@@ -92,7 +93,7 @@ function Field({ field, query, change, onKeyDown }: FieldProps): VNode {
       <form
         onSubmit={event => {
           event.preventDefault();
-          give();
+          submit();
         }}
       >
         <Icon of={Glass} />
@@ -113,7 +114,7 @@ function Field({ field, query, change, onKeyDown }: FieldProps): VNode {
   );
 }
 
-function Content({ query, found, toField }: { query: Query; found: Found; toField: () => void }): VNode {
+function Content({ query, found, toField }: { query: Query; found: SearchResults; toField: () => void }): VNode {
   const { state, hits, next, address } = found;
   if (state === 'blank') return <Help />;
   if (typeof state === 'object') return <Empty title={t('cannot-search')} text={state.refused} />;
@@ -133,12 +134,12 @@ function Content({ query, found, toField }: { query: Query; found: Found; toFiel
       )}
       <footer>
         {next && (
-          <button type="button" class="button" disabled={state !== 'found'} onClick={() => lookOn(query)}>
+          <button type="button" class="button" disabled={state !== 'found'} onClick={() => loadMoreResults(query)}>
             {t('more-found')}
           </button>
         )}
         <p class="quiet" role="status">
-          {state === 'silent' ? t('search-silent-text') : <Until found={found} />}
+          {state === 'silent' ? t('search-silent-text') : <SearchedUntil found={found} />}
         </p>
       </footer>
     </>
@@ -146,12 +147,12 @@ function Content({ query, found, toField }: { query: Query; found: Found; toFiel
 }
 
 /** Shows the time up to which the index has been searched. */
-function Until({ found: { until, hits } }: { found: Found }): VNode {
+function SearchedUntil({ found: { until, hits } }: { found: SearchResults }): VNode {
   const time = dayAndTimeOf(until);
   return (
     <>
       <span class="unseen">{t('so-many-found', { hits: hits.length })} </span>
-      {until > 0 && t(clusterNow() - until > BEHIND_MS ? 'searched-behind' : 'searched-until', { time })}
+      {until > 0 && t(clusterNow() - until > MAX_LAG_MS ? 'searched-behind' : 'searched-until', { time })}
     </>
   );
 }

@@ -4,7 +4,7 @@ import { AtSign, Paperclip } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';
-import { type Filter, wordOf } from '../../model/search.ts';
+import { type Filter, partialFilter } from '../../model/search.ts';
 import { findPeople } from '../directory.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { hasLevel3 } from '../server.ts';
@@ -12,12 +12,12 @@ import { me, personOf, rooms } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { isComposing } from '../ui/keys.ts';
-import { nameOf, whatOf } from '../ui/name.ts';
+import { detailsOf, nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 
-const MOST = 6;
+const MAX_SUGGESTIONS = 6;
 
-interface Offer {
+interface Suggestion {
   id: string;
   content: VNode;
 }
@@ -31,50 +31,50 @@ export interface Suggestions {
 /** `pick` receives the filter, the picked id, and the text without the partial filter. */
 export function useSuggestions(text: string, pick: (filter: Filter, id: string, rest: string) => void): Suggestions {
   const id = useId();
-  const [offers, setOffers] = useState<Offer[]>([]);
+  const [suggestions, setSuggestions] = useState<Suggestion[]>([]);
   const [at, setAt] = useState(0);
-  const word = wordOf(text);
+  const word = partialFilter(text);
   useEffect(() => {
-    let isWanted = true;
+    let isCurrent = true;
     setAt(0);
-    Promise.resolve(word ? { from: people, in: ownRooms, has: contents }[word.filter](word.begin) : []).then(
-      found => isWanted && setOffers(found),
+    Promise.resolve(word ? { from: people, in: ownRooms, has: contents }[word.filter](word.prefix) : []).then(
+      found => isCurrent && setSuggestions(found),
       () => undefined,
     );
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
-  }, [word?.filter, word?.begin]);
+  }, [word?.filter, word?.prefix]);
 
-  const take = (offer: Offer): void => {
-    setOffers([]);
-    if (word) pick(word.filter, offer.id, word.rest);
+  const take = (suggestion: Suggestion): void => {
+    setSuggestions([]);
+    if (word) pick(word.filter, suggestion.id, word.rest);
   };
   const key = (event: KeyboardEvent): boolean => {
-    const offer = offers[at];
-    if (!offer || isComposing(event)) return false;
+    const suggestion = suggestions[at];
+    if (!suggestion || isComposing(event)) return false;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (step) setAt((at + step + offers.length) % offers.length);
-    else if (event.key === 'Enter' || event.key === 'Tab') take(offer);
-    else if (event.key === 'Escape') setOffers([]);
+    if (step) setAt((at + step + suggestions.length) % suggestions.length);
+    else if (event.key === 'Enter' || event.key === 'Tab') take(suggestion);
+    else if (event.key === 'Escape') setSuggestions([]);
     else return false;
     event.preventDefault();
     return true;
   };
-  const list = offers.length ? (
+  const list = suggestions.length ? (
     <div class="suggestions" id={id} role="listbox" aria-label={t('completions')}>
-      {offers.map((offer, index) => (
+      {suggestions.map((suggestion, index) => (
         // biome-ignore lint/a11y/useKeyWithClickEvents: the text field handles the keys
         // biome-ignore lint/a11y/useFocusableInteractive: the focus stays in the field
         <div
-          key={offer.id}
+          key={suggestion.id}
           role="option"
           class="option"
           aria-selected={index === at}
           onPointerDown={event => event.preventDefault()}
-          onClick={() => take(offer)}
+          onClick={() => take(suggestion)}
         >
-          {offer.content}
+          {suggestion.content}
         </div>
       ))}
     </div>
@@ -82,23 +82,23 @@ export function useSuggestions(text: string, pick: (filter: Filter, id: string, 
   return { list, key };
 }
 
-async function people(begin: string): Promise<Offer[]> {
-  const found = (await findPeople(begin, MOST)).map(({ id = '' }) => id).filter(id => id !== me.peek());
+async function people(prefix: string): Promise<Suggestion[]> {
+  const found = (await findPeople(prefix, MAX_SUGGESTIONS)).map(({ id = '' }) => id).filter(id => id !== me.peek());
   // Support `from:me`.
-  const own = 'me'.startsWith(begin.toLowerCase()) ? [me.peek()] : [];
-  return [...own, ...found].slice(0, MOST).map(id => ({
+  const own = 'me'.startsWith(prefix.toLowerCase()) ? [me.peek()] : [];
+  return [...own, ...found].slice(0, MAX_SUGGESTIONS).map(id => ({
     id,
     content: (
       <>
-        <Avatar id={id} size="s" /> {nameOf(personOf(id).peek())} <small>{whatOf(personOf(id).peek())}</small>
+        <Avatar id={id} size="s" /> {nameOf(personOf(id).peek())} <small>{detailsOf(personOf(id).peek())}</small>
       </>
     ),
   }));
 }
 
-function ownRooms(begin: string): Offer[] {
-  const found = rooms.peek().filter(room => matches(titleOf(room), begin));
-  return found.slice(0, MOST).map(room => ({
+function ownRooms(prefix: string): Suggestion[] {
+  const found = rooms.peek().filter(room => matches(titleOf(room), prefix));
+  return found.slice(0, MAX_SUGGESTIONS).map(room => ({
     id: room.id,
     content: (
       <>
@@ -109,13 +109,13 @@ function ownRooms(begin: string): Offer[] {
 }
 
 /** Suggestions for `has:`. Each id is the `Query` field that the suggestion sets. */
-function contents(begin: string): Offer[] {
+function contents(prefix: string): Suggestion[] {
   const all = [
     ...(hasLevel3.peek() ? [{ id: 'withFile', word: 'file', icon: Paperclip, label: t('has-file') }] : []),
     { id: 'toMe', word: 'mentions', icon: AtSign, label: t('mentions-me') },
   ];
   return all
-    .filter(({ word, label }) => matches(`${word} ${label}`, begin))
+    .filter(({ word, label }) => matches(`${word} ${label}`, prefix))
     .map(({ id, word, icon, label }) => ({
       id,
       content: (

@@ -2,10 +2,10 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
-import { everybody } from '../directory.ts';
-import { tell } from '../room/actions.ts';
-import { canDraw } from '../secret.ts';
-import { learnPeople, me, request } from '../session.ts';
+import { allPeople } from '../directory.ts';
+import { showError } from '../room/actions.ts';
+import { canGenerateSecrets } from '../secret.ts';
+import { cachePeople, me, request } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
@@ -16,7 +16,7 @@ export function Bots(): VNode {
   const [bots, setBots] = useState<PersonJson[]>([]);
   const own = me.value;
   useEffect(() => {
-    everybody().then(
+    allPeople().then(
       people => setBots(people.filter(({ bot, owner, inactive }) => bot && !inactive && owner === own)),
       () => undefined,
     );
@@ -27,9 +27,9 @@ export function Bots(): VNode {
     const name = String(new FormData(form).get('name')).trim();
     request<{ person: PersonJson }>('AccountService/CreateBot', { name }).then(({ person }) => {
       form.reset();
-      learnPeople([person]);
+      cachePeople([person]);
       setBots(before => [...before, person]);
-    }, tell);
+    }, showError);
   };
   return (
     <section>
@@ -49,15 +49,15 @@ export function Bots(): VNode {
 }
 
 function Bot({ bot }: { bot: PersonJson }): VNode {
-  const [asked, ask] = useState(0);
+  const [reloads, setReloads] = useState(0);
   const id = bot.id as string;
   return (
     <div class="bot">
       <h3>
         <Avatar id={id} size="s" /> {nameOf(bot)}
       </h3>
-      <CredentialList person={id} asked={asked} />
-      {canDraw && <NewToken person={id} onDone={() => ask(asked + 1)} />}
+      <CredentialList person={id} reloads={reloads} />
+      {canGenerateSecrets && <NewToken person={id} onDone={() => setReloads(reloads + 1)} />}
     </div>
   );
 }

@@ -2,35 +2,35 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CredentialJson, ListCredentialsResponseJson } from '../../gen/hansard/v1/account_pb.ts';
-import { dayWithin, utcDayWithin } from '../../model/time.ts';
+import { dayInSentence, utcDayInSentence } from '../../model/time.ts';
 import { hasPasskeys } from '../passkey.ts';
-import { tell } from '../room/actions.ts';
-import { canDraw } from '../secret.ts';
+import { showError } from '../room/actions.ts';
+import { canGenerateSecrets } from '../secret.ts';
 import { call, loadOffices, request, signOut } from '../session.ts';
-import { post, readWays, type Ways } from '../ways.ts';
+import { post, readSignInMethods, type SignInMethods } from '../ways.ts';
 import { t } from '../words.ts';
 import { NewPasskey } from './new-passkey.tsx';
 import { NewToken } from './new-token.tsx';
 import { ChangePassword } from './password.tsx';
 
 export function Credentials(): VNode {
-  const [asked, ask] = useState(0);
-  const [ways, setWays] = useState<Ways>({});
+  const [reloads, setReloads] = useState(0);
+  const [methods, setMethods] = useState<SignInMethods>({});
   useEffect(() => {
-    readWays().then(setWays, () => undefined);
+    readSignInMethods().then(setMethods, () => undefined);
   }, []);
-  const again = (): void => ask(asked + 1);
+  const reload = (): void => setReloads(reloads + 1);
   const endAll = (): void => {
-    signOutEverywhere().catch(tell);
+    signOutEverywhere().catch(showError);
   };
   return (
     <section>
       <h2>{t('credentials')}</h2>
-      <CredentialList person="" asked={asked} />
+      <CredentialList person="" reloads={reloads} />
       <div class="buttons">
-        {(ways.password || ways.passkey) && <ChangePassword onDone={again} />}
-        {ways.passkey && hasPasskeys && <NewPasskey onDone={again} />}
-        {canDraw && <NewToken person="" onDone={again} />}
+        {(methods.password || methods.passkey) && <ChangePassword onDone={reload} />}
+        {methods.passkey && hasPasskeys && <NewPasskey onDone={reload} />}
+        {canGenerateSecrets && <NewToken person="" onDone={reload} />}
         <button type="button" class="button" onClick={endAll}>
           {t('sign-out-everywhere')}
         </button>
@@ -40,18 +40,18 @@ export function Credentials(): VNode {
 }
 
 /** Increment `reloads` to reload the list. */
-export function CredentialList({ person, asked }: { person: string; asked: number }): VNode {
+export function CredentialList({ person, reloads }: { person: string; reloads: number }): VNode {
   const [found, setFound] = useState<CredentialJson[]>([]);
   const read = (): void => {
     call<ListCredentialsResponseJson>('AccountService/ListCredentials', { person }).then(
       // Hide the invitations that the user created, since they sign in the invitee.
       ({ credentials = [] }) =>
         setFound(credentials.filter(({ kind }) => person || kind !== 'CREDENTIAL_KIND_INVITATION')),
-      tell,
+      showError,
     );
   };
-  useEffect(read, [person, asked]);
-  const end = (id: string): void => void request('AccountService/EndCredential', { id }).then(read, tell);
+  useEffect(read, [person, reloads]);
+  const end = (id: string): void => void request('AccountService/EndCredential', { id }).then(read, showError);
   return (
     <ul class="lines">
       {found.map(({ id = '', kind = '', label, lastUsed, expires }) => (
@@ -61,8 +61,8 @@ export function CredentialList({ person, asked }: { person: string; asked: numbe
             <small>
               {[
                 t('credential', { kind }),
-                lastUsed && t('last-used', { day: utcDayWithin(Date.parse(lastUsed)) }),
-                expires && t('until-day', { day: dayWithin(Date.parse(expires)) }),
+                lastUsed && t('last-used', { day: utcDayInSentence(Date.parse(lastUsed)) }),
+                expires && t('until-day', { day: dayInSentence(Date.parse(expires)) }),
               ]
                 .filter(Boolean)
                 .join(' · ')}

@@ -1,16 +1,16 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { GetAccountResponseJson } from '../../gen/hansard/v1/account_pb.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { account } from '../server.ts';
 import { call, request } from '../session.ts';
 import { t } from '../words.ts';
 
 export function Emails(): VNode {
   // The chosen value, while it is being saved.
-  const [wanted, setWanted] = useState<boolean>();
+  const [pending, setPending] = useState<boolean>();
   const change = async (isOn: boolean): Promise<void> => {
-    setWanted(isOn);
+    setPending(isOn);
     try {
       // All fields are set at once, and another client may have changed the others since this page read them.
       const found = await call<GetAccountResponseJson>('AccountService/GetAccount', {});
@@ -18,17 +18,17 @@ export function Emails(): VNode {
       await request('AccountService/SetDigest', { digest });
       account.value = { ...found, digest };
     } catch (error) {
-      tell(error);
+      showError(error);
     }
-    setWanted(undefined);
+    setPending(undefined);
   };
   return (
     <label class="choice-line">
       <input
         type="checkbox"
-        checked={wanted ?? !account.value.digest?.off}
-        aria-busy={wanted !== undefined}
-        onClick={event => (wanted === undefined ? void change(event.currentTarget.checked) : event.preventDefault())}
+        checked={pending ?? !account.value.digest?.off}
+        aria-busy={pending !== undefined}
+        onClick={event => (pending === undefined ? void change(event.currentTarget.checked) : event.preventDefault())}
       />
       <span>{t('emails-on')}</span>
     </label>

@@ -1,15 +1,15 @@
 import type { VNode } from 'preact';
 import { canNotify } from '../notify.ts';
-import { prefer, preferences, type Theme } from '../preferences.ts';
+import { preferences, setPreferences, type Theme } from '../preferences.ts';
 import { PushSettings } from '../push/lazy.ts';
 import { languages, t } from '../words.ts';
 
 const THEMES: Theme[] = ['auto', 'light', 'dark'];
 
-export function Look(): VNode {
+export function Appearance(): VNode {
   const { theme, language } = preferences.value;
   const names = new Intl.DisplayNames(['en'], { type: 'language' });
-  const own = (code: string): string =>
+  const nativeName = (code: string): string =>
     new Intl.DisplayNames([code], { type: 'language' }).of(code) ?? names.of(code) ?? code;
   return (
     <section>
@@ -18,7 +18,12 @@ export function Look(): VNode {
         <legend>{t('theme')}</legend>
         {THEMES.map(choice => (
           <label key={choice}>
-            <input type="radio" name="theme" checked={theme === choice} onChange={() => prefer({ theme: choice })} />
+            <input
+              type="radio"
+              name="theme"
+              checked={theme === choice}
+              onChange={() => setPreferences({ theme: choice })}
+            />
             <span>{t(`theme-${choice}`)}</span>
           </label>
         ))}
@@ -28,14 +33,14 @@ export function Look(): VNode {
         <select
           value={language}
           onChange={event => {
-            prefer({ language: event.currentTarget.value });
+            setPreferences({ language: event.currentTarget.value });
             location.reload();
           }}
         >
           <option value="">{t('language-auto')}</option>
           {languages.map(code => (
             <option key={code} value={code} lang={code}>
-              {own(code)}
+              {nativeName(code)}
             </option>
           ))}
         </select>
@@ -47,8 +52,8 @@ export function Look(): VNode {
 export function Notifications(): VNode {
   const { notify, quietFrom, quietTo, quietWeekends, takesUrgent } = preferences.value;
   const isRefused = canNotify && Notification.permission === 'denied';
-  const change = async (wanted: boolean): Promise<void> => {
-    prefer({ notify: wanted && (await Notification.requestPermission()) === 'granted' });
+  const change = async (isOn: boolean): Promise<void> => {
+    setPreferences({ notify: isOn && (await Notification.requestPermission()) === 'granted' });
   };
   return (
     <section>
@@ -70,11 +75,19 @@ export function Notifications(): VNode {
         <legend>{t('quiet-hours')}</legend>
         <label>
           {t('from')}
-          <input type="time" value={quietFrom} onChange={event => prefer({ quietFrom: event.currentTarget.value })} />
+          <input
+            type="time"
+            value={quietFrom}
+            onChange={event => setPreferences({ quietFrom: event.currentTarget.value })}
+          />
         </label>
         <label>
           {t('to')}
-          <input type="time" value={quietTo} onChange={event => prefer({ quietTo: event.currentTarget.value })} />
+          <input
+            type="time"
+            value={quietTo}
+            onChange={event => setPreferences({ quietTo: event.currentTarget.value })}
+          />
         </label>
       </fieldset>
       <label class="choice-line">
@@ -82,7 +95,7 @@ export function Notifications(): VNode {
           type="checkbox"
           checked={quietWeekends}
           disabled={!notify}
-          onChange={() => prefer({ quietWeekends: !quietWeekends })}
+          onChange={() => setPreferences({ quietWeekends: !quietWeekends })}
         />
         <span>{t('quiet-weekends')}</span>
       </label>
@@ -91,7 +104,7 @@ export function Notifications(): VNode {
           type="checkbox"
           checked={takesUrgent}
           disabled={!notify}
-          onChange={() => prefer({ takesUrgent: !takesUrgent })}
+          onChange={() => setPreferences({ takesUrgent: !takesUrgent })}
         />
         <span>
           {t('quiet-urgent')} <small>{t('quiet-urgent-text')}</small>

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { addPasskey } from '../passkey.ts';
 import { messageOf } from '../room/open-room.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
 /** Creates a passkey for the user, with a label to tell it apart from their other passkeys. */
@@ -11,9 +11,9 @@ export function NewPasskey({ onDone }: { onDone: () => void }): VNode {
   const [isOpen, setOpen] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [fault, setFault] = useState('');
-  const open = (is: boolean): void => {
+  const open = (isShown: boolean): void => {
     setFault('');
-    setOpen(is);
+    setOpen(isShown);
   };
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -23,7 +23,7 @@ export function NewPasskey({ onDone }: { onDone: () => void }): VNode {
     try {
       await addPasskey(label);
       open(false);
-      say(t('passkey-added'));
+      showToast(t('passkey-added'));
       onDone();
     } catch (error) {
       setFault(messageOf(error));

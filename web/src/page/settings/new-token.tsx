@@ -3,14 +3,14 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { clusterNow } from '../../shared/clock.ts';
 import { messageOf } from '../room/open-room.ts';
-import { drawSecret } from '../secret.ts';
+import { generateSecret } from '../secret.ts';
 import { request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { OnceShown } from '../ui/once-shown.tsx';
 import { t } from '../words.ts';
 
 const DAY_MS = 86_400_000;
-const LIVES = [30, 90, 365];
+const LIFETIME_DAYS = [30, 90, 365];
 
 export function NewToken({ person, onDone }: { person: string; onDone: () => void }): VNode {
   const [isOpen, setOpen] = useState(false);
@@ -25,13 +25,13 @@ export function NewToken({ person, onDone }: { person: string; onDone: () => voi
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const expires = new Date(clusterNow() + Number(form.get('days')) * DAY_MS).toISOString();
-    const drawn = await drawSecret();
+    const generated = await generateSecret();
     try {
       const label = String(form.get('label')).trim();
       // A token without scopes has all of its holder's permissions.
       const scopes = form.has('unrestricted') ? [] : ['chat'];
-      await request('AccountService/CreateToken', { secretHash: drawn.hash, label, expires, scopes, person });
-      setSecret(drawn.text);
+      await request('AccountService/CreateToken', { secretHash: generated.hash, label, expires, scopes, person });
+      setSecret(generated.text);
     } catch (error) {
       setFault(messageOf(error));
     }
@@ -54,7 +54,7 @@ export function NewToken({ person, onDone }: { person: string; onDone: () => voi
               <label>
                 {t('token-life')}
                 <select name="days">
-                  {LIVES.map(days => (
+                  {LIFETIME_DAYS.map(days => (
                     <option key={days} value={days}>
                       {t('days', { days })}
                     </option>

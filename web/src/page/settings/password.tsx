@@ -3,11 +3,11 @@ import { useState } from 'preact/hooks';
 import { messageOf } from '../room/open-room.ts';
 import { loadOffices } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { post } from '../ways.ts';
 import { t } from '../words.ts';
 
-const SHORTEST = 10;
+const MIN_PASSWORD_LENGTH = 10;
 
 /** Sets a new password, which signs the user out of all other browsers. */
 export function ChangePassword({ onDone }: { onDone: () => void }): VNode {
@@ -19,7 +19,7 @@ export function ChangePassword({ onDone }: { onDone: () => void }): VNode {
     try {
       await post('/v1/account/password', { current: form.get('current'), password: form.get('password') });
       setOpen(false);
-      say(t('saved'));
+      showToast(t('saved'));
       onDone();
       const offices = await loadOffices();
       offices?.showWarnings(await offices.unreachedWarnings());
@@ -41,8 +41,14 @@ export function ChangePassword({ onDone }: { onDone: () => void }): VNode {
             </label>
             <label>
               {t('password-new')}
-              <input name="password" type="password" required minlength={SHORTEST} autocomplete="new-password" />
-              <small>{t('password-hint', { characters: SHORTEST })}</small>
+              <input
+                name="password"
+                type="password"
+                required
+                minlength={MIN_PASSWORD_LENGTH}
+                autocomplete="new-password"
+              />
+              <small>{t('password-hint', { characters: MIN_PASSWORD_LENGTH })}</small>
             </label>
             {fault && (
               <p class="fault" role="alert">

@@ -1,12 +1,12 @@
 // Edits the user's own profile.
 import type { VNode } from 'preact';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
-import { OwnFace } from '../colleagues/lazy.ts';
-import { tell } from '../room/actions.ts';
+import { OwnAvatar } from '../colleagues/lazy.ts';
+import { showError } from '../room/actions.ts';
 import { hasLevel3 } from '../server.ts';
-import { learnPeople, me, personOf, request } from '../session.ts';
+import { cachePeople, me, personOf, request } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
 const FIELDS = ['name', 'title', 'office'] as const;
@@ -33,14 +33,14 @@ export function Profile(): VNode {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const timeZone = String(form.get('timeZone'));
-    const said = Object.fromEntries(FIELDS.map(field => [field, String(form.get(field)).trim()]));
-    const changed = Object.entries({ ...said, timeZone }).filter(
+    const values = Object.fromEntries(FIELDS.map(field => [field, String(form.get(field)).trim()]));
+    const changed = Object.entries({ ...values, timeZone }).filter(
       ([field, text]) => text !== (person?.[field as keyof PersonJson] ?? ''),
     );
-    request<{ person: PersonJson }>('PersonService/SetProfile', Object.fromEntries(changed)).then(answer => {
-      learnPeople([answer.person]);
-      say(t('saved'));
-    }, tell);
+    request<{ person: PersonJson }>('PersonService/SetProfile', Object.fromEntries(changed)).then(response => {
+      cachePeople([response.person]);
+      showToast(t('saved'));
+    }, showError);
   };
   return (
     <section key={person?.id}>
@@ -48,7 +48,7 @@ export function Profile(): VNode {
       {/* The buttons load later, and must not shift the controls below them. */}
       <div class="picture-choice">
         <Avatar id={me.value} size="l" />
-        {hasLevel3.value && <OwnFace />}
+        {hasLevel3.value && <OwnAvatar />}
       </div>
       <form class="fields" onSubmit={save}>
         {FIELDS.map(field => (

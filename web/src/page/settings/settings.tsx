@@ -5,7 +5,7 @@ import { t } from '../words.ts';
 import { Bots } from './bots.tsx';
 import { Credentials } from './credentials.tsx';
 import { Emails } from './emails.tsx';
-import { Look, Notifications } from './look.tsx';
+import { Appearance, Notifications } from './look.tsx';
 import { Profile } from './profile.tsx';
 
 export function Settings(): VNode {
@@ -13,7 +13,7 @@ export function Settings(): VNode {
     <Page title={t('settings')}>
       <div class="fields">
         {hasAccounts.value && <Profile />}
-        <Look />
+        <Appearance />
         <Notifications />
         {account.value.person?.email && <Emails />}
         {hasAccounts.value && (

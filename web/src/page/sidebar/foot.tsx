@@ -14,15 +14,15 @@ import {
 } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { isForReader } from '../../model/sidebar.ts';
+import { needsAttention } from '../../model/sidebar.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import { acts, contactAsks, waiting } from '../acts.ts';
+import { approvalRequests, contactRequests, pendingCount } from '../acts.ts';
 import { canNotify, needsHomeScreen } from '../notify.ts';
 import { organise } from '../organise/open.ts';
-import { reachOf } from '../people.tsx';
-import { prefer, preferences } from '../preferences.ts';
+import { availabilityOf } from '../people.tsx';
+import { preferences, setPreferences } from '../preferences.ts';
 import { HomeScreenHint } from '../push/lazy.ts';
-import { go, route } from '../route.ts';
+import { navigate, route } from '../route.ts';
 import { hasContacts, hasRecord, isOfficer, isOperator, readRoles } from '../server.ts';
 import { me, personOf, rooms, signOut, unsent } from '../session.ts';
 import { StatusMenu } from '../status-menu.tsx';
@@ -34,24 +34,25 @@ import { t } from '../words.ts';
 import { IconButton } from './links.tsx';
 
 /** Links to pending items. Operators and records officers get one link; other users get one per kind of request. */
-export function Waiting(): VNode | null {
+export function PendingLinks(): VNode | null {
   if (isOfficer.value) {
-    return waiting.value ? (
+    return pendingCount.value ? (
       <a class="waits" href="/waits" aria-current={route()[0] === 'waits' ? 'page' : undefined}>
-        <Icon of={Inbox} size={16} /> <span class="name">{t('waits')}</span> <span class="badge">{waiting.value}</span>
+        <Icon of={Inbox} size={16} /> <span class="name">{t('waits')}</span>{' '}
+        <span class="badge">{pendingCount.value}</span>
       </a>
     ) : null;
   }
   return (
     <>
-      {acts.value.length > 0 && (
+      {approvalRequests.value.length > 0 && (
         <a class="waits" href="/people">
-          <Icon of={Scale} size={16} /> {t('acts-wait', { acts: acts.value.length })}
+          <Icon of={Scale} size={16} /> {t('acts-wait', { acts: approvalRequests.value.length })}
         </a>
       )}
-      {contactAsks.value.length > 0 && (
+      {contactRequests.value.length > 0 && (
         <a class="waits" href="/contacts">
-          <Icon of={Handshake} size={16} /> {t('contacts-wait', { asks: contactAsks.value.length })}
+          <Icon of={Handshake} size={16} /> {t('contacts-wait', { asks: contactRequests.value.length })}
         </a>
       )}
     </>
@@ -61,35 +62,35 @@ export function Waiting(): VNode | null {
 /**
  * Notifications are offered once they are clearly useful: the user has sent a message, or has an unread DM or mention.
  */
-const awaitsAnswers = signal(false);
+const shouldOfferNotifications = signal(false);
 effect(() => {
-  if (unsent.value.length || rooms.value.some(isForReader)) awaitsAnswers.value = true;
+  if (unsent.value.length || rooms.value.some(needsAttention)) shouldOfferNotifications.value = true;
 });
 
 export function AskToNotify(): VNode | null {
   const { notify, askedToNotify } = preferences.value;
-  if (awaitsAnswers.value && needsHomeScreen && !askedToNotify) return <HomeScreenHint />;
-  if (!awaitsAnswers.value || !canNotify || notify || askedToNotify || Notification.permission !== 'default')
+  if (shouldOfferNotifications.value && needsHomeScreen && !askedToNotify) return <HomeScreenHint />;
+  if (!shouldOfferNotifications.value || !canNotify || notify || askedToNotify || Notification.permission !== 'default')
     return null;
-  const answer = async (wanted: boolean): Promise<void> => {
+  const respond = async (isAccepted: boolean): Promise<void> => {
     // Record the offer first, because the user may never answer the browser's permission prompt.
-    prefer({ askedToNotify: true });
-    prefer({ notify: wanted && (await Notification.requestPermission()) === 'granted' });
+    setPreferences({ askedToNotify: true });
+    setPreferences({ notify: isAccepted && (await Notification.requestPermission()) === 'granted' });
   };
   return (
     <section class="ask" aria-label={t('notifications')}>
       <p>{t('ask-notify')}</p>
-      <button type="button" class="link" onClick={() => void answer(true)}>
+      <button type="button" class="link" onClick={() => void respond(true)}>
         {t('ask-notify-yes')}
       </button>
-      <button type="button" class="link" onClick={() => void answer(false)}>
+      <button type="button" class="link" onClick={() => void respond(false)}>
         {t('ask-notify-no')}
       </button>
     </section>
   );
 }
 
-export function Own(): VNode {
+export function UserFooter(): VNode {
   return (
     <footer class="sidebar-foot">
       <Popup
@@ -115,48 +116,48 @@ export function Own(): VNode {
 
 /** The user's status as other users see it. */
 function OwnStatus(): VNode | null {
-  const { word, until } = reachOf(personOf(me.value).value, undefined);
+  const { word, until } = availabilityOf(personOf(me.value).value, undefined);
   if (!word) return null;
   return <small>{until ? t('until', { word: t(word), time: dayAndTimeOf(until) }) : t(word)}</small>;
 }
 
 function OwnMenu({ close }: { close: () => void }): VNode {
   useEffect(readRoles, []);
-  const then = (act: () => void) => () => {
+  const then = (action: () => void) => () => {
     close();
-    act();
+    action();
   };
   return (
     <>
       <StatusMenu close={close} />
       <hr />
-      <MenuItem icon={<Icon of={Settings} size={16} />} onClick={then(() => go('/settings'))}>
+      <MenuItem icon={<Icon of={Settings} size={16} />} onClick={then(() => navigate('/settings'))}>
         {t('settings')}
       </MenuItem>
       {isOfficer.value && (
-        <MenuItem icon={<Icon of={Inbox} size={16} />} onClick={then(() => go('/waits'))}>
+        <MenuItem icon={<Icon of={Inbox} size={16} />} onClick={then(() => navigate('/waits'))}>
           {t('waits')}
         </MenuItem>
       )}
       {hasContacts.value && (
-        <MenuItem icon={<Icon of={Handshake} size={16} />} onClick={then(() => go('/contacts'))}>
+        <MenuItem icon={<Icon of={Handshake} size={16} />} onClick={then(() => navigate('/contacts'))}>
           {t('contacts')}
         </MenuItem>
       )}
       {hasRecord.value && (
-        <MenuItem icon={<Icon of={Gavel} size={16} />} onClick={then(() => go('/record'))}>
+        <MenuItem icon={<Icon of={Gavel} size={16} />} onClick={then(() => navigate('/record'))}>
           {t('record')}
         </MenuItem>
       )}
       {isOperator.value && (
         <>
-          <MenuItem icon={<Icon of={Activity} size={16} />} onClick={then(() => go('/cluster'))}>
+          <MenuItem icon={<Icon of={Activity} size={16} />} onClick={then(() => navigate('/cluster'))}>
             {t('cluster')}
           </MenuItem>
-          <MenuItem icon={<Icon of={UsersRound} size={16} />} onClick={then(() => go('/people'))}>
+          <MenuItem icon={<Icon of={UsersRound} size={16} />} onClick={then(() => navigate('/people'))}>
             {t('people')}
           </MenuItem>
-          <MenuItem icon={<Icon of={BookText} size={16} />} onClick={then(() => go('/rules'))}>
+          <MenuItem icon={<Icon of={BookText} size={16} />} onClick={then(() => navigate('/rules'))}>
             {t('rules')}
           </MenuItem>
         </>

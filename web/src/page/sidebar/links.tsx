@@ -2,14 +2,14 @@
 import { useComputed } from '@preact/signals';
 import { AtSign, Bookmark, BookUser, MessagesSquare, Pencil } from 'lucide';
 import type { VNode } from 'preact';
-import { hasNews, isForReader, unreadCount } from '../../model/sidebar.ts';
+import { isHighlighted, needsAttention, unreadCount } from '../../model/sidebar.ts';
 import { HELD } from '../../session/fault.ts';
-import { drafted, editIn } from '../drafts.ts';
+import { drafted, editKey } from '../drafts.ts';
 import { organise } from '../organise/open.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { route } from '../route.ts';
 import { due } from '../saved.ts';
-import { canTalk, hasLevel3 } from '../server.ts';
+import { hasLevel2, hasLevel3 } from '../server.ts';
 import { roomOf, sumOverRooms, unreadInInbox, unsent } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
@@ -17,7 +17,7 @@ import { memo } from '../ui/memo.ts';
 import { t } from '../words.ts';
 import { refusedCount, unacknowledgedCount } from '../writing/lazy.ts';
 
-const MOST_SHOWN = 99;
+const MAX_SHOWN = 99;
 /** The data type under which a dragged room's id is transferred. */
 export const DRAGGED_ROOM = 'application/x-hansard-room';
 
@@ -55,9 +55,9 @@ export function PageLinks(): VNode {
   );
   return (
     <nav class="page-links" aria-label={t('pages')} onKeyDown={event => focusNext(event, event.currentTarget, 'a')}>
-      {canTalk.value && link('mentions', 'inbox', AtSign, unreadInInbox() + unacknowledgedCount.value)}
+      {hasLevel2.value && link('mentions', 'inbox', AtSign, unreadInInbox() + unacknowledgedCount.value)}
       {hasLevel3.value && link('threads', 'threads', MessagesSquare, newReplies)}
-      {canTalk.value && link('saved', 'saved-messages', Bookmark, due.value.length, 'due')}
+      {hasLevel2.value && link('saved', 'saved-messages', Bookmark, due.value.length, 'due')}
       {link('drafts', 'drafts-link', Pencil, refusedCount.value + lost, 'drafts-refused')}
       {link('directory', 'directory', BookUser)}
     </nav>
@@ -68,17 +68,17 @@ export function PageLinks(): VNode {
 function Badge({ count, isQuiet, word = 'unread' }: { count: number; isQuiet?: boolean; word?: string }): VNode {
   return (
     <span class={isQuiet ? 'badge quiet' : 'badge'}>
-      {count > MOST_SHOWN ? `${MOST_SHOWN}+` : count}
+      {count > MAX_SHOWN ? `${MAX_SHOWN}+` : count}
       <span class="unseen"> {t(word)}</span>
     </span>
   );
 }
 
 /** Each link subscribes only to its own state, because there may be hundreds. */
-export const RoomLink = memo(({ id, isStop }: { id: string; isStop: boolean }): VNode | null => {
+export const RoomLink = memo(({ id, isTabStop }: { id: string; isTabStop: boolean }): VNode | null => {
   const room = roomOf(id).value;
   const isHere = useComputed(() => route()[1] === id).value;
-  const isDrafted = useComputed(() => drafted.value.has(id) || drafted.value.has(editIn(id))).value;
+  const isDrafted = useComputed(() => drafted.value.has(id) || drafted.value.has(editKey(id))).value;
   const failed = useComputed(() =>
     unsent.value.some(unsent => unsent.room === id && unsent.refused && unsent.refused.reason !== HELD),
   ).value;
@@ -95,9 +95,9 @@ export const RoomLink = memo(({ id, isStop }: { id: string; isStop: boolean }): 
     <li>
       <a
         href={`/rooms/${id}`}
-        class={hasNews(room) ? 'room-link unread' : 'room-link'}
+        class={isHighlighted(room) ? 'room-link unread' : 'room-link'}
         aria-current={isHere ? 'page' : undefined}
-        tabIndex={isStop ? 0 : -1}
+        tabIndex={isTabStop ? 0 : -1}
         onContextMenu={openMenu}
         onKeyDown={event => event.key === 'ArrowRight' && !event.altKey && openMenu(event)}
         onDragStart={event => event.dataTransfer?.setData(DRAGGED_ROOM, id)}
@@ -111,11 +111,11 @@ export const RoomLink = memo(({ id, isStop }: { id: string; isStop: boolean }): 
           </span>
         )}
         {count > 0 ? (
-          <Badge count={count} isQuiet={!isForReader(room)} />
+          <Badge count={count} isQuiet={!needsAttention(room)} />
         ) : room.marked ? (
           <span class="unread-mark" role="img" aria-label={t('room-marked')} title={t('room-marked')} />
         ) : (
-          hasNews(room) && <span class="badge quiet">{t('new-messages')}</span>
+          isHighlighted(room) && <span class="badge quiet">{t('new-messages')}</span>
         )}
       </a>
       {/* Keyboard and touch users open this menu through the link. */}

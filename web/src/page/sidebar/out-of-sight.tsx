@@ -22,7 +22,7 @@ export function OutOfSight({
   const [[above, below], setHidden] = useState<[Element[], Element[]]>([[], []]);
   useEffect(() => {
     const list = nav.current as HTMLElement;
-    const look = (): void => {
+    const update = (): void => {
       const { top, bottom } = list.getBoundingClientRect();
       const links = [...list.querySelectorAll('.room-link.unread')];
       setHidden([
@@ -31,12 +31,12 @@ export function OutOfSight({
       ]);
     };
     // The observer also fires once initially.
-    const resized = new ResizeObserver(look);
+    const resized = new ResizeObserver(update);
     resized.observe(list);
-    list.addEventListener('scroll', look, { passive: true });
+    list.addEventListener('scroll', update, { passive: true });
     return () => {
       resized.disconnect();
-      list.removeEventListener('scroll', look);
+      list.removeEventListener('scroll', update);
     };
   }, [sections]);
   // Keep the rooms in place under the pointer when the top row appears or disappears.

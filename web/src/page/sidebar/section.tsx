@@ -3,7 +3,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { creating } from '../creating.ts';
 import { moveRoom, organise } from '../organise/open.ts';
 import { preferences, toggle } from '../preferences.ts';
-import { go } from '../route.ts';
+import { navigate } from '../route.ts';
 import { Icon } from '../ui/icon.tsx';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
@@ -70,7 +70,7 @@ function AddRoom(): VNode {
             icon={<Icon of={Search} size={16} />}
             onClick={() => {
               close();
-              go('/browse');
+              navigate('/browse');
             }}
           >
             {t('browse')}

@@ -2,37 +2,37 @@
 import { Search, SquarePen } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { arrange, RECENT_TALKS, standsFirst } from '../../model/sidebar.ts';
+import { arrange, belongsInUnread, RECENT_DMS } from '../../model/sidebar.ts';
 import { organise } from '../organise/open.ts';
 import { palette } from '../palette.tsx';
 import { preferences } from '../preferences.ts';
 import { roomsByTitle } from '../room/title.tsx';
 import { route } from '../route.ts';
-import { canSearch, canTalk, hasLevel3 } from '../server.ts';
+import { canSearch, hasLevel2, hasLevel3 } from '../server.ts';
 import { roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { commandKey, focusNext } from '../ui/keys.ts';
 import { t } from '../words.ts';
-import { AskToNotify, Own, Waiting } from './foot.tsx';
+import { AskToNotify, PendingLinks, UserFooter } from './foot.tsx';
 import { IconButton, PageLinks, RoomLink } from './links.tsx';
 import { OutOfSight } from './out-of-sight.tsx';
 import { Section } from './section.tsx';
 
 export function Sidebar(): VNode {
   const nav = useRef<HTMLElement>(null);
-  const [allTalks, setAllTalks] = useState(false);
+  const [allDms, setAllDms] = useState(false);
   const layout = preferences.value;
   const all = roomsByTitle.value.map(room => roomOf(room.id).peek() ?? room);
   const opened = route()[1];
   const open = all.find(({ id }) => id === opened);
   const here = open?.id;
-  const wasUnread = useMemo(() => open !== undefined && standsFirst(open), [here]);
-  const sections = arrange(all, layout, { here, wasUnread, allTalks });
+  const wasUnread = useMemo(() => open !== undefined && belongsInUnread(open), [here]);
+  const sections = arrange(all, layout, { openRoom: here, wasUnread, allDms });
   const firstStop = here ?? sections.flatMap(({ rooms }) => rooms)[0]?.id;
   // Scroll the open room into view, and again after the page links have appeared and taken up space.
   useEffect(() => {
     nav.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
-  }, [here, canTalk.value, hasLevel3.value]);
+  }, [here, hasLevel2.value, hasLevel3.value]);
   return (
     <div class="sidebar">
       <div class="sidebar-head">
@@ -50,24 +50,22 @@ export function Sidebar(): VNode {
             <Section key={id} id={id} name={name}>
               <ul>
                 {rooms.map(({ id }) => (
-                  <RoomLink key={id} id={id} isStop={id === firstStop} />
+                  <RoomLink key={id} id={id} isTabStop={id === firstStop} />
                 ))}
               </ul>
-              {id === 'direct' &&
-                !layout.folded.includes(id) &&
-                (allTalks ? rooms.length > RECENT_TALKS : hidden > 0) && (
-                  <button type="button" class="link" aria-expanded={allTalks} onClick={() => setAllTalks(!allTalks)}>
-                    {t('more-talks', { hidden })}
-                  </button>
-                )}
+              {id === 'direct' && !layout.folded.includes(id) && (allDms ? rooms.length > RECENT_DMS : hidden > 0) && (
+                <button type="button" class="link" aria-expanded={allDms} onClick={() => setAllDms(!allDms)}>
+                  {t('more-talks', { hidden })}
+                </button>
+              )}
             </Section>
           ))}
         </nav>
         <OutOfSight nav={nav} sections={sections} />
       </div>
-      <Waiting />
+      <PendingLinks />
       <AskToNotify />
-      <Own />
+      <UserFooter />
     </div>
   );
 }

@@ -8,7 +8,7 @@ import { call, erased, isErased, threadChanges, unreadInInbox, unwatch, type Wat
 
 export const PAGE = 50;
 /** The list is limited to the newest 1,000 threads. */
-const MOST_PAGES = 20;
+const MAX_PAGES = 20;
 /** Each load queries all shards, so changes in quick succession share one load. */
 const PAUSE_MS = 500;
 
@@ -37,37 +37,37 @@ async function read(count: number, onlyUnread: boolean): Promise<Followed> {
     const threads = (page.threads ?? []).filter(({ root, last }) => root || last);
     for (const thread of threads) if (!onlyUnread || unreadIn(thread)) found.set(keyOf(thread), thread);
     isIncomplete ||= page.incomplete ?? false;
-    pageToken = ++pages < MOST_PAGES ? (page.nextPageToken ?? '') : '';
+    pageToken = ++pages < MAX_PAGES ? (page.nextPageToken ?? '') : '';
   } while (pageToken && found.size < count);
   return { threads: [...found.values()], hasMore: pageToken !== '', isIncomplete };
 }
 
-export function readAnew(): void {
+export function reloadThreads(): void {
   threadChanges.value++;
 }
 
 /** Loads at least `count` threads, if that many exist. */
 export function useFollowed(count: number, onlyUnread: boolean): Followed {
   const [followed, setFollowed] = useState<Followed>({});
-  const turn = useRef(Promise.resolve());
+  const queue = useRef(Promise.resolve());
   useEffect(() => {
-    let isWanted = true;
+    let isCurrent = true;
     // Loads run one at a time, and of the waiting loads only the last runs.
-    turn.current = turn.current.then(async () => {
-      if (!isWanted) return;
+    queue.current = queue.current.then(async () => {
+      if (!isCurrent) return;
       setFollowed(await read(count, onlyUnread).catch(error => ({ fault: messageOf(error) })));
       await new Promise(resolve => setTimeout(resolve, PAUSE_MS));
     });
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [count, onlyUnread, threadChanges.value, unreadInInbox()]);
   useSignalEffect(() => {
     if (!erased.value.length) return;
     const isKept = ({ room, root, last }: FollowedThreadJson): boolean =>
       !isErased(room, root?.seq) && !isErased(room, last?.seq);
-    setFollowed(now => ({ ...now, threads: now.threads?.filter(isKept) }));
-    queueMicrotask(readAnew);
+    setFollowed(current => ({ ...current, threads: current.threads?.filter(isKept) }));
+    queueMicrotask(reloadThreads);
   });
   useChangesOf(followed.threads ?? []);
   return followed;
@@ -88,13 +88,13 @@ function useChangesOf(threads: FollowedThreadJson[]): void {
   useEffect(() => {
     const watcher: Watcher = {
       // Do not request past events.
-      heard: Number.POSITIVE_INFINITY,
-      told: told => {
-        if (told.some(({ event }) => event && latest.current.some(thread => concerns(event, thread)))) readAnew();
+      lastSeq: Number.POSITIVE_INFINITY,
+      onEvents: items => {
+        if (items.some(({ event }) => event && latest.current.some(thread => concerns(event, thread)))) reloadThreads();
       },
-      reset: readAnew,
+      reset: reloadThreads,
     };
-    for (const id of ids) watch(id, watcher.heard, watcher);
+    for (const id of ids) watch(id, watcher.lastSeq, watcher);
     return () => {
       for (const id of ids) unwatch(id, watcher);
     };

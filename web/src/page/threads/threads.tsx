@@ -7,9 +7,9 @@ import type { FollowedThreadJson } from '../../gen/hansard/v1/message_pb.ts';
 import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/news.ts';
-import { tell } from '../room/actions.ts';
+import { showError } from '../room/actions.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
-import { asked, go } from '../route.ts';
+import { navigate, queryParams } from '../route.ts';
 import { request, roomOf, rooms } from '../session.ts';
 import { IconButton } from '../sidebar/links.tsx';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
@@ -18,24 +18,25 @@ import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { Page } from '../ui/page.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
-import { say } from '../ui/toast.tsx';
-import { learnWords, t } from '../words.ts';
-import { keyOf, PAGE, readAnew, unreadIn, useFollowed } from './followed.ts';
+import { showToast } from '../ui/toast.tsx';
+import { loadTranslations, t } from '../words.ts';
+import { keyOf, PAGE, reloadThreads, unreadIn, useFollowed } from './followed.ts';
 
-await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 
 /** More characters than fit in a message's two lines here. */
-const LONGEST = 300;
+const MAX_PREVIEW_LENGTH = 300;
 
 export function Threads(): VNode {
-  const onlyUnread = asked().has('unread');
+  const onlyUnread = queryParams().has('unread');
   const [count, setCount] = useState(PAGE);
   const { threads, hasMore, isIncomplete, fault } = useFollowed(count, onlyUnread);
   // The rooms' counts also cover threads that are not listed yet.
   const unreadRooms = rooms.value
     .flatMap(({ id }) => roomOf(id).value ?? [])
     .filter(
-      ({ id, replies, asOf }) => !asOf && (replies?.length || threads?.some(one => one.room === id && unreadIn(one))),
+      ({ id, replies, asOf }) =>
+        !asOf && (replies?.length || threads?.some(thread => thread.room === id && unreadIn(thread))),
     );
   const markAllRead = async (): Promise<void> => {
     for (const { id, head } of unreadRooms)
@@ -48,7 +49,7 @@ export function Threads(): VNode {
           type="button"
           class="chip"
           aria-pressed={onlyUnread}
-          onClick={() => go(onlyUnread ? '/threads' : '/threads?unread', true)}
+          onClick={() => navigate(onlyUnread ? '/threads' : '/threads?unread', true)}
         >
           {t('followed-only-unread')}
         </button>
@@ -56,7 +57,7 @@ export function Threads(): VNode {
           type="button"
           class="link"
           aria-disabled={!unreadRooms.length}
-          onClick={() => void markAllRead().catch(tell)}
+          onClick={() => void markAllRead().catch(showError)}
         >
           <Icon of={CheckCheck} size={16} /> {t('followed-mark-read')}
         </button>
@@ -64,7 +65,7 @@ export function Threads(): VNode {
       {isIncomplete && <p class="quiet">{t('followed-incomplete')}</p>}
       {fault ? (
         <Empty title={t('cannot-show')} text={fault}>
-          <button type="button" class="button" onClick={readAnew}>
+          <button type="button" class="button" onClick={reloadThreads}>
             {t('try-again')}
           </button>
         </Empty>
@@ -95,7 +96,7 @@ function Thread({ followed }: { followed: FollowedThreadJson }): VNode | null {
   const unread = unreadIn(followed);
   const unfollow = (): void => {
     const stop = { room: id, rootSeq: thread?.seq, stop: true };
-    request('MessageService/FollowThread', stop).then(() => say(t('followed-stopped')), tell);
+    request('MessageService/FollowThread', stop).then(() => showToast(t('followed-stopped')), showError);
   };
   return (
     <li class={unread ? 'new' : undefined}>
@@ -127,7 +128,7 @@ function Message({ event: { sender = '', text = '', time = '' } }: { event: Even
         </strong>{' '}
         <time dateTime={time}>{dayAndTimeOf(Date.parse(time))}</time>
         {text ? (
-          <p dir="auto">{withEmoji(plainText(text).slice(0, LONGEST))}</p>
+          <p dir="auto">{withEmoji(plainText(text).slice(0, MAX_PREVIEW_LENGTH))}</p>
         ) : (
           <p class="deleted">{t('deleted')}</p>
         )}

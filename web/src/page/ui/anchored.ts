@@ -5,22 +5,22 @@ import { useEffect, useLayoutEffect, useReducer, useRef } from 'preact/hooks';
 export type Key = string | number;
 
 /** The anchor: the end of the list, or a row whose bottom edge is `at` pixels below the top of the viewport. */
-export type Hold = 'end' | { key: Key; at: number | 'top' | 'middle' };
+export type Anchor = 'end' | { key: Key; at: number | 'top' | 'middle' };
 
 /** The assumed height of unmeasured rows. The error is corrected while they are off screen. */
-const ESTIMATE = 48;
+const ESTIMATED_ROW_PX = 48;
 /** How far beyond the viewport rows are rendered, and how close their end may come before more are rendered. */
-const BEYOND = 480;
-const NEAR = 360;
+const OVERSCAN_PX = 480;
+const MIN_OVERSCAN_PX = 360;
 /**
  * The number of rows added per frame, so that input never waits for a long render. The first rows are the slowest to
  * render, a scrolling list must keep up, and a list that has scrolled past its rows must catch up.
  */
-const MOST_AT_ONCE = { first: 2, still: 4, moving: 6, behind: 12 };
+const ROWS_PER_FRAME = { first: 2, still: 4, moving: 6, behind: 12 };
 /** Within this distance of the end, the list scrolls to show newly added rows. */
-const FOLLOW = 60;
+const FOLLOW_PX = 60;
 /** The list counts as at rest after this long without scrolling. */
-const STILL_MS = 150;
+const REST_MS = 150;
 
 export class AnchoredList {
   /** The index range of the rendered rows. `last` is exclusive. */
@@ -31,7 +31,7 @@ export class AnchoredList {
   /** Whether the user has scrolled the list. */
   wasMoved = false;
   private keys: readonly Key[] = [];
-  private wasWhole = false;
+  private hadNewest = false;
   private readonly heights = new Map<Key, number>();
   private scroller: HTMLElement | undefined;
   private rows: HTMLElement | undefined;
@@ -43,51 +43,51 @@ export class AnchoredList {
   private next: number | undefined;
 
   constructor(
-    private held: Hold,
-    private readonly draw: () => void,
+    private currentAnchor: Anchor,
+    private readonly render: () => void,
     /** Called when the user stops scrolling. */
-    private readonly rested: () => void,
+    private readonly onRest: () => void,
   ) {}
 
-  get hold(): Hold {
-    return this.held;
+  get anchor(): Anchor {
+    return this.currentAnchor;
   }
 
   /** Sets the current rows. Called just before they are rendered. */
-  take(keys: readonly Key[], isWhole: boolean): void {
+  setKeys(keys: readonly Key[], hasNewest: boolean): void {
     if (keys.at(-1) !== this.keys.at(-1) && this.scroller) {
       const { scrollHeight, scrollTop, clientHeight } = this.scroller;
-      const isNear = scrollHeight - scrollTop - clientHeight < FOLLOW;
+      const isNear = scrollHeight - scrollTop - clientHeight < FOLLOW_PX;
       // Follow new messages at the end, but keep the position when the added rows are just another page of history.
-      if (this.wasWhole && isNear) this.held = 'end';
-      else if (!this.wasWhole && this.held === 'end') this.held = this.here(false);
+      if (this.hadNewest && isNear) this.currentAnchor = 'end';
+      else if (!this.hadNewest && this.currentAnchor === 'end') this.currentAnchor = this.anchorInView(false);
     }
     const [start, end] = [this.keys[this.first], this.keys[this.last - 1]];
     this.keys = keys;
-    this.wasWhole = isWhole;
+    this.hadNewest = hasNewest;
     const [top, bottom] = this.range(0);
-    const [first, last] = this.range(BEYOND);
+    const [first, last] = this.range(OVERSCAN_PX);
     // Grow from the rendered range, or from the anchor row after a long jump.
-    const held = this.held === 'end' ? keys.length - 1 : this.placeOf(this.held.key);
-    let [from, to] = [Math.max(0, held), held + 1];
+    const anchorIndex = this.currentAnchor === 'end' ? keys.length - 1 : this.indexOf(this.currentAnchor.key);
+    let [from, to] = [Math.max(0, anchorIndex), anchorIndex + 1];
     if (start !== undefined && end !== undefined) {
-      const [was, until] = [this.placeOf(start), this.placeOf(end) + 1];
+      const [was, until] = [this.indexOf(start), this.indexOf(end) + 1];
       if (was < bottom && until > top) [from, to] = [Math.min(from, was), Math.max(to, until)];
     }
     const pace = top < from || bottom > to ? 'behind' : 'moving';
     const state = !this.scroller ? 'first' : this.moving ? pace : 'still';
-    const most = MOST_AT_ONCE[state] / (first < from && last > to ? 2 : 1);
-    this.first = Math.max(first, from - most);
-    this.last = Math.min(last, to + most);
-    if (this.first > first || this.last < last) this.drawSoon();
+    const step = ROWS_PER_FRAME[state] / (first < from && last > to ? 2 : 1);
+    this.first = Math.max(first, from - step);
+    this.last = Math.min(last, to + step);
+    if (this.first > first || this.last < last) this.scheduleRender();
   }
 
   /** Scrolls to a row or to the end. */
-  show(hold: Hold): void {
-    this.held = hold;
+  show(anchor: Anchor): void {
+    this.currentAnchor = anchor;
     clearTimeout(this.moving);
     this.moving = undefined;
-    this.draw();
+    this.render();
   }
 
   /** Scrolls only if the row is not completely visible. */
@@ -95,17 +95,19 @@ export class AnchoredList {
     const row = this.rowOf(key);
     if (!row || !this.scroller) return this.show({ key, at: 'middle' });
     const [box, edge] = [row.getBoundingClientRect(), this.scroller.getBoundingClientRect()];
-    const over = box.top < edge.top ? box.top - edge.top : Math.max(0, box.bottom - edge.bottom);
-    if (over) this.scroller.scrollTop += over;
+    const offset = box.top < edge.top ? box.top - edge.top : Math.max(0, box.bottom - edge.bottom);
+    if (offset) this.scroller.scrollTop += offset;
   }
 
   /** Returns the indexes of the first and last readable rows on screen, or undefined if there are none. */
-  inSight(): [first: number, last: number] | undefined {
+  visibleRange(): [first: number, last: number] | undefined {
     if (!this.scroller || !this.rows) return undefined;
     const edge = this.scroller.getBoundingClientRect();
     const seen = [...this.rows.children].flatMap((row, at) => {
       const { top, bottom } = row.getBoundingClientRect();
-      return bottom > edge.top && bottom <= edge.bottom + ESTIMATE / 2 && top < edge.bottom ? this.first + at : [];
+      return bottom > edge.top && bottom <= edge.bottom + ESTIMATED_ROW_PX / 2 && top < edge.bottom
+        ? this.first + at
+        : [];
     });
     return seen.length ? [seen[0] as number, seen.at(-1) as number] : undefined;
   }
@@ -114,13 +116,13 @@ export class AnchoredList {
   attach(scroller: HTMLElement, rows: HTMLElement): () => void {
     this.scroller = scroller;
     this.rows = rows;
-    const heed = new ResizeObserver(() => this.place());
-    heed.observe(scroller);
-    heed.observe(rows);
+    const observer = new ResizeObserver(() => this.restoreAnchor());
+    observer.observe(scroller);
+    observer.observe(rows);
     const scrolled = (): void => this.scrolled();
     scroller.addEventListener('scroll', scrolled, { passive: true });
     return () => {
-      heed.disconnect();
+      observer.disconnect();
       clearTimeout(this.moving);
       cancelAnimationFrame(this.next ?? 0);
       scroller.removeEventListener('scroll', scrolled);
@@ -131,50 +133,50 @@ export class AnchoredList {
    * Restores the anchor's position using the measured row heights. All writes precede all reads, because interleaving
    * them forces repeated layouts.
    */
-  place(): void {
+  restoreAnchor(): void {
     const { scroller, rows, keys } = this;
     if (!scroller || !rows) return;
     // During a scroll gesture, adjust the top padding instead of `scrollTop`, since setting that would stop the scroll.
-    const givesWay = this.moving !== undefined && this.first > 0;
-    if (!givesWay || this.held === 'end') this.pad(rows, this.sum(0, this.first));
+    const adjustsPadding = this.moving !== undefined && this.first > 0;
+    if (!adjustsPadding || this.currentAnchor === 'end') this.pad(rows, this.sum(0, this.first));
     rows.style.paddingBottom = `${this.sum(this.last, keys.length)}px`;
 
     const edge = scroller.getBoundingClientRect();
     if (!edge.height) return;
-    if (scroller.scrollTop !== this.top) this.heedMove(scroller);
+    if (scroller.scrollTop !== this.top) this.syncScroll(scroller);
     const boxes = [...rows.children].map(row => row.getBoundingClientRect());
     for (const [at, { height }] of boxes.entries()) this.heights.set(keys[this.first + at] as Key, height);
-    if (this.held === 'end') {
+    if (this.currentAnchor === 'end') {
       scroller.scrollTop = scroller.scrollHeight;
       this.top = scroller.scrollTop;
-      return this.drawMore(true);
+      return this.renderMoreIfNeeded(true);
     }
-    const { key, at } = this.held;
-    const box = boxes[this.placeOf(key) - this.first];
+    const { key, at } = this.currentAnchor;
+    const box = boxes[this.indexOf(key) - this.first];
     if (!box) return;
     // For a row that is taller than the viewport, show its start.
     const isHigh = box.height > edge.height;
-    const wanted = typeof at === 'number' ? at : at === 'top' || isHigh ? box.height : (edge.height + box.height) / 2;
-    const over = box.bottom - edge.top - wanted;
-    if (givesWay && this.above > over) {
-      this.pad(rows, this.above - over);
+    const target = typeof at === 'number' ? at : at === 'top' || isHigh ? box.height : (edge.height + box.height) / 2;
+    const offset = box.bottom - edge.top - target;
+    if (adjustsPadding && this.above > offset) {
+      this.pad(rows, this.above - offset);
     } else {
-      if (Math.abs(over) >= 0.5) scroller.scrollTop += over;
+      if (Math.abs(offset) >= 0.5) scroller.scrollTop += offset;
       const moved = scroller.scrollTop - this.top;
       this.top += moved;
       // The row is as close to its target as it can get, so anchor it at its current offset.
-      if (typeof at !== 'number') this.held = { key, at: box.bottom - edge.top - moved };
+      if (typeof at !== 'number') this.currentAnchor = { key, at: box.bottom - edge.top - moved };
     }
-    this.drawMore(scroller.scrollHeight - this.top - edge.height < 200);
+    this.renderMoreIfNeeded(scroller.scrollHeight - this.top - edge.height < 200);
   }
 
   private scrolled(): void {
     const { scroller } = this;
     if (!scroller || scroller.scrollTop === this.top) return;
     this.top = scroller.scrollTop;
-    this.held = this.here();
+    this.currentAnchor = this.anchorInView();
     this.setMoving();
-    this.drawMore(scroller.scrollHeight - this.top - scroller.clientHeight < 200);
+    this.renderMoreIfNeeded(scroller.scrollHeight - this.top - scroller.clientHeight < 200);
   }
 
   private setMoving(): void {
@@ -182,29 +184,29 @@ export class AnchoredList {
     clearTimeout(this.moving);
     this.moving = setTimeout(() => {
       this.moving = undefined;
-      this.place();
-      this.rested();
-    }, STILL_MS);
+      this.restoreAnchor();
+      this.onRest();
+    }, REST_MS);
   }
 
   /** Handles a scroll whose event has not been delivered yet. That event will then find nothing to do. */
-  private heedMove(scroller: HTMLElement): void {
+  private syncScroll(scroller: HTMLElement): void {
     const moved = scroller.scrollTop - this.top;
     const isAtEnd = scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight <= 2;
     // At the end of the list, the browser also scrolls by itself when rows shrink.
     if (!isAtEnd) this.setMoving();
-    if (this.held === 'end') {
-      if (!isAtEnd && moved < 0) this.held = this.here();
-    } else if (typeof this.held.at === 'number' && !(isAtEnd && moved < 0)) {
-      this.held = { ...this.held, at: this.held.at - moved };
+    if (this.currentAnchor === 'end') {
+      if (!isAtEnd && moved < 0) this.currentAnchor = this.anchorInView();
+    } else if (typeof this.currentAnchor.at === 'number' && !(isAtEnd && moved < 0)) {
+      this.currentAnchor = { ...this.currentAnchor, at: this.currentAnchor.at - moved };
     }
     this.top = scroller.scrollTop;
   }
 
   /** Returns the anchor for the current scroll position. */
-  private here(mayBeEnd = true): Hold {
+  private anchorInView(mayBeEnd = true): Anchor {
     const { scroller, rows } = this;
-    if (!scroller || !rows) return this.held;
+    if (!scroller || !rows) return this.currentAnchor;
     const { scrollTop, clientHeight, scrollHeight } = scroller;
     if (mayBeEnd && scrollHeight - scrollTop - clientHeight <= 2) return 'end';
     const edge = scroller.getBoundingClientRect().top;
@@ -223,11 +225,11 @@ export class AnchoredList {
   }
 
   private rowOf(key: Key): Element | undefined {
-    return this.rows?.children[this.placeOf(key) - this.first];
+    return this.rows?.children[this.indexOf(key) - this.first];
   }
 
   /** Returns a row's index. If the row is gone, returns the index of the row that took its place. */
-  private placeOf(key: Key): number {
+  private indexOf(key: Key): number {
     const at = this.keys.indexOf(key);
     if (at >= 0) return at;
     const next = this.keys.findIndex(other => typeof other !== 'number' || other >= Number(key));
@@ -235,34 +237,39 @@ export class AnchoredList {
   }
 
   /** Returns the index range of the viewport plus a margin, based on the known heights. */
-  private range(beyond: number): [first: number, last: number] {
-    const { held, keys } = this;
+  private range(margin: number): [first: number, last: number] {
+    const { currentAnchor, keys } = this;
     const height = this.scroller?.clientHeight || innerHeight;
-    const from = held === 'end' ? keys.length - 1 : this.placeOf(held.key);
-    const at = held === 'end' || held.at === 'middle' ? height : held.at === 'top' ? ESTIMATE : held.at;
+    const from = currentAnchor === 'end' ? keys.length - 1 : this.indexOf(currentAnchor.key);
+    const at =
+      currentAnchor === 'end' || currentAnchor.at === 'middle'
+        ? height
+        : currentAnchor.at === 'top'
+          ? ESTIMATED_ROW_PX
+          : currentAnchor.at;
     let first = Math.max(0, from);
-    for (let rest = at + beyond; first > 0 && rest > 0; first--) rest -= this.heightOf(keys[first] as Key);
+    for (let rest = at + margin; first > 0 && rest > 0; first--) rest -= this.heightOf(keys[first] as Key);
     let last = Math.min(keys.length, from + 1);
-    if (held === 'end') return [first, last];
-    const below = held.at === 'middle' ? height / 2 : height - at;
-    for (let rest = below + beyond; last < keys.length && rest > 0; last++) rest -= this.heightOf(keys[last] as Key);
+    if (currentAnchor === 'end') return [first, last];
+    const below = currentAnchor.at === 'middle' ? height / 2 : height - at;
+    for (let rest = below + margin; last < keys.length && rest > 0; last++) rest -= this.heightOf(keys[last] as Key);
     return [first, last];
   }
 
   /** Schedules a render if the viewport is near the end of the rendered rows. */
-  private drawMore(isNearEnd: boolean): void {
-    const [first, last] = this.range(NEAR);
-    const isOther = isNearEnd !== this.isNearEnd;
+  private renderMoreIfNeeded(isNearEnd: boolean): void {
+    const [first, last] = this.range(MIN_OVERSCAN_PX);
+    const hasChanged = isNearEnd !== this.isNearEnd;
     this.isNearEnd = isNearEnd;
-    if (isOther || first < this.first || last > this.last) this.drawSoon();
+    if (hasChanged || first < this.first || last > this.last) this.scheduleRender();
   }
 
   /** Renders after the next paint. */
-  private drawSoon(): void {
+  private scheduleRender(): void {
     this.next ??= requestAnimationFrame(() => {
       setTimeout(() => {
         this.next = undefined;
-        this.draw();
+        this.render();
       });
     });
   }
@@ -274,7 +281,7 @@ export class AnchoredList {
   }
 
   private heightOf(key: Key): number {
-    return this.heights.get(key) ?? ESTIMATE;
+    return this.heights.get(key) ?? ESTIMATED_ROW_PX;
   }
 
   private sum(from: number, to: number): number {
@@ -290,26 +297,26 @@ interface Options {
   rows: { current: HTMLElement | null };
   keys: readonly Key[];
   /** Whether the last row is the newest that exists. */
-  isWhole: boolean;
+  hasNewest: boolean;
   /** The initial anchor. */
-  initial: Hold;
+  initial: Anchor;
   onRest: () => void;
 }
 
-export function useAnchoredList({ scroller, rows, keys, isWhole, initial, onRest }: Options): AnchoredList {
-  const [, draw] = useReducer<number, void>(drawn => drawn + 1, 0);
+export function useAnchoredList({ scroller, rows, keys, hasNewest, initial, onRest }: Options): AnchoredList {
+  const [, render] = useReducer<number, void>(count => count + 1, 0);
   const rest = useRef(onRest);
   rest.current = onRest;
-  const kept = useRef<AnchoredList>(undefined);
-  kept.current ??= new AnchoredList(initial, draw, () => rest.current());
-  const list = kept.current;
-  list.take(keys, isWhole);
+  const instance = useRef<AnchoredList>(undefined);
+  instance.current ??= new AnchoredList(initial, render, () => rest.current());
+  const list = instance.current;
+  list.setKeys(keys, hasNewest);
   useLayoutEffect(() => list.attach(scroller.current as HTMLElement, rows.current as HTMLElement), [list]);
-  useLayoutEffect(() => list.place());
+  useLayoutEffect(() => list.restoreAnchor());
   // Also report a rest after rendering, since the user sees newly rendered rows without scrolling.
   useEffect(() => {
-    const soon = setTimeout(() => rest.current(), 2 * STILL_MS);
-    return () => clearTimeout(soon);
+    const timer = setTimeout(() => rest.current(), 2 * REST_MS);
+    return () => clearTimeout(timer);
   });
   return list;
 }

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { pictureOf } from '../colleagues/pictures.ts';
-import { reachOf } from '../people.tsx';
+import { availabilityOf } from '../people.tsx';
 import { personOf, presenceOf } from '../session.ts';
 import { t } from '../words.ts';
 import { nameOf } from './name.ts';
@@ -28,16 +28,16 @@ function initials(name: string): string {
 export function Avatar({ id, size, presence }: { id: string; size?: 's' | 'l'; presence?: boolean }): VNode {
   const hue = Number.parseInt(id.slice(0, 4) || '0', 16) % HUES;
   const person = personOf(id).value;
-  const face = person?.face && pictureOf('people', id, person.face);
+  const picture = person?.face && pictureOf('people', id, person.face);
   return (
     <span class={`avatar hue-${hue} ${size ?? ''}`} aria-hidden="true">
-      {face ? <img src={face} alt="" /> : initials(nameOf(person))}
+      {picture ? <img src={picture} alt="" /> : initials(nameOf(person))}
       {presence && <PresenceDot id={id} />}
     </span>
   );
 }
 
 function PresenceDot({ id }: { id: string }): VNode | null {
-  const { word } = reachOf(personOf(id).value, presenceOf(id).value?.availability);
+  const { word } = availabilityOf(personOf(id).value, presenceOf(id).value?.availability);
   return word ? <span class={`dot ${word}`} /> : null;
 }

@@ -14,12 +14,12 @@ export interface ChoiceItem {
 
 interface Props {
   label: string;
-  words: string;
-  onWords: (words: string) => void;
+  query: string;
+  onQuery: (query: string) => void;
   items: ChoiceItem[];
 }
 
-export function Choice({ label, words, onWords, items }: Props): VNode {
+export function Choice({ label, query, onQuery, items }: Props): VNode {
   const id = useId();
   const [at, setAt] = useState(0);
   const chosen = Math.min(at, items.length - 1);
@@ -56,10 +56,10 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
         aria-controls={id}
         aria-activedescendant={items.length ? `${id}${chosen}` : undefined}
         autocomplete="off"
-        value={words}
+        value={query}
         onInput={event => {
           setAt(0);
-          onWords(event.currentTarget.value);
+          onQuery(event.currentTarget.value);
         }}
         onKeyDown={key}
       />
@@ -84,7 +84,7 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
           </div>
         ))}
       </div>
-      {words && !items.length && <p class="quiet">{t('nothing-found')}</p>}
+      {query && !items.length && <p class="quiet">{t('nothing-found')}</p>}
     </div>
   );
 }

@@ -12,11 +12,11 @@ import { isComposing } from './keys.ts';
 export type EmojiGroup = { icon: string; emoji: Emoji[] };
 
 const files = import.meta.glob<EmojiGroup[]>('../../emoji/*.json', { import: 'default' });
-const SHOWN = 120;
+const MAX_RESULTS = 120;
 /** Only the custom group can exceed this, and each of its emoji needs a fetch. The rest can be found by search. */
-const MOST_OF_GROUP = 500;
+const MAX_PER_GROUP = 500;
 /** How long to wait for custom emoji, for example when offline, before showing only the standard emoji. */
-const PATIENCE_MS = 1000;
+const CUSTOM_TIMEOUT_MS = 1000;
 
 export async function readEmoji(): Promise<EmojiGroup[]> {
   const file = files[`../../emoji/${language()}.json`] ?? files['../../emoji/en.json'];
@@ -26,22 +26,22 @@ export async function readEmoji(): Promise<EmojiGroup[]> {
 
 async function readCustom(): Promise<Emoji[]> {
   if (!hasLevel3.peek()) return [];
-  const late = new Promise<[]>(resolve => setTimeout(resolve, PATIENCE_MS, []));
-  const found = await Promise.race([readCustomEmoji().catch(() => []), late]);
+  const timeout = new Promise<[]>(resolve => setTimeout(resolve, CUSTOM_TIMEOUT_MS, []));
+  const found = await Promise.race([readCustomEmoji().catch(() => []), timeout]);
   return found.map(({ name = '' }) => [`:${name}:`, name, '']);
 }
 
 export function EmojiPicker({ onPick }: { onPick: (emoji: string) => void }): VNode {
   const [groups, setGroups] = useState<EmojiGroup[]>([]);
   const [group, setGroup] = useState(0);
-  const [wanted, setWanted] = useState('');
+  const [query, setQuery] = useState('');
   useEffect(() => {
     readEmoji().then(setGroups, () => undefined);
   }, []);
 
-  const word = wanted.trim().toLowerCase();
+  const word = query.trim().toLowerCase();
   const all = groups.flatMap(({ emoji }) => emoji);
-  const found = word ? findEmoji(all, word, SHOWN) : (groups[group]?.emoji.slice(0, MOST_OF_GROUP) ?? []);
+  const found = word ? findEmoji(all, word, MAX_RESULTS) : (groups[group]?.emoji.slice(0, MAX_PER_GROUP) ?? []);
 
   return (
     <div class="emoji-picker">
@@ -49,8 +49,8 @@ export function EmojiPicker({ onPick }: { onPick: (emoji: string) => void }): VN
         type="search"
         placeholder={t('find-emoji')}
         aria-label={t('find-emoji')}
-        value={wanted}
-        onInput={event => setWanted(event.currentTarget.value)}
+        value={query}
+        onInput={event => setQuery(event.currentTarget.value)}
         onKeyDown={event => {
           const first = found[0];
           if (event.key !== 'Enter' || isComposing(event)) return;
@@ -67,7 +67,7 @@ export function EmojiPicker({ onPick }: { onPick: (emoji: string) => void }): VN
             aria-pressed={!word && at === group}
             aria-label={emoji[0]?.[1] ?? icon}
             onClick={() => {
-              setWanted('');
+              setQuery('');
               setGroup(at);
             }}
           >

@@ -90,6 +90,6 @@ export function Form({ action = t('save'), submit, onCancel, children }: FormPro
 }
 
 /** Returns a client-side validation error, in the form of a server refusal. */
-export function refused(word: string): Refused {
-  return new Refused({ code: 3, reason: '', message: t(word) });
+export function validationError(messageId: string): Refused {
+  return new Refused({ code: 3, reason: '', message: t(messageId) });
 }

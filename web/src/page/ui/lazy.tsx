@@ -1,7 +1,7 @@
 import type { FunctionComponent, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { lookForRelease } from '../release.ts';
-import { tell } from '../room/actions.ts';
+import { checkForNewRelease } from '../release.ts';
+import { showError } from '../room/actions.ts';
 import { t } from '../words.ts';
 import { Empty, Loading } from './states.tsx';
 
@@ -22,8 +22,8 @@ export function lazy<Props extends object>(
         },
         (error: unknown) => {
           setState('missing');
-          void lookForRelease();
-          if (isPiece) tell(error);
+          void checkForNewRelease();
+          if (isPiece) showError(error);
         },
       );
     }, []);

@@ -2,26 +2,26 @@
 
 const LONG_MS = 500;
 
-export function followLongPresses(): void {
+export function emulateLongPress(): void {
   let pressing: ReturnType<typeof setTimeout> | undefined;
-  let began = 0;
-  let isAnswered = false;
+  let startedAt = 0;
+  let isHandled = false;
   addEventListener('pointerdown', ({ pointerType, target, timeStamp }) => {
     clearTimeout(pressing);
-    [began, isAnswered] = [timeStamp, false];
+    [startedAt, isHandled] = [timeStamp, false];
     if (pointerType !== 'touch') return;
     pressing = setTimeout(() => {
-      isAnswered = target?.dispatchEvent(new Event('contextmenu', { bubbles: true, cancelable: true })) === false;
+      isHandled = target?.dispatchEvent(new Event('contextmenu', { bubbles: true, cancelable: true })) === false;
     }, LONG_MS);
   });
   for (const end of ['pointerup', 'pointercancel']) addEventListener(end, () => clearTimeout(pressing));
   // Suppress the click that follows a long press. Check the duration, since a busy page may misjudge a short tap.
   const swallow = (event: MouseEvent): void => {
-    if (isAnswered && event.timeStamp - began >= LONG_MS) {
+    if (isHandled && event.timeStamp - startedAt >= LONG_MS) {
       event.stopPropagation();
       event.preventDefault();
     }
-    isAnswered = false;
+    isHandled = false;
   };
   addEventListener('click', swallow, { capture: true });
 }

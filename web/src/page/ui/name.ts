@@ -1,17 +1,17 @@
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
 
 /** Bidirectional control characters, which could make a name look like another name. */
-const TURNING = /[\u202a-\u202e\u2066-\u2069]/g;
+const BIDI_CONTROLS = /[\u202a-\u202e\u2066-\u2069]/g;
 
-export const seen = (name: string): string => name.replace(TURNING, '');
+export const stripBidi = (name: string): string => name.replace(BIDI_CONTROLS, '');
 
 /** Returns a user's display name, or a non-breaking space until it is known. */
 export function nameOf(person: PersonJson | undefined): string {
-  return seen(person?.name || person?.userName || person?.subject || '') || '\u00a0';
+  return stripBidi(person?.name || person?.userName || person?.subject || '') || '\u00a0';
 }
 
 /** Returns the details that distinguish users with the same name. */
-export function whatOf({ title, office, userName }: PersonJson = {}): string {
+export function detailsOf({ title, office, userName }: PersonJson = {}): string {
   return [title, office].filter(Boolean).join(' · ') || userName || '';
 }
 

@@ -1,12 +1,12 @@
 import type { VNode } from 'preact';
 import { t } from '../words.ts';
-import { say } from './toast.tsx';
+import { showToast } from './toast.tsx';
 
 /** Shows a secret that cannot be retrieved later. */
 export function OnceShown({ text, hint }: { text: string; hint: string }): VNode {
   const copy = (): void => {
     navigator.clipboard?.writeText(text).then(
-      () => say(t('copied')),
+      () => showToast(t('copied')),
       () => undefined,
     );
   };

@@ -1,58 +1,58 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { readerLast, useFoundPeople } from '../directory.ts';
+import { selfLast, useFoundPeople } from '../directory.ts';
 import { me } from '../session.ts';
 import { t } from '../words.ts';
 import { Avatar } from './avatar.tsx';
 import { Choice, type ChoiceItem } from './choice.tsx';
-import { nameOf, whatOf } from './name.ts';
+import { detailsOf, nameOf } from './name.ts';
 
-const MOST = 8;
+const MAX_SHOWN = 8;
 /** More users are requested than shown, because some may be filtered out. */
-const MOST_ASKED = 50;
+const MAX_REQUESTED = 50;
 
 interface Props {
   onPick: (person: string) => void;
   /** Whether the current user can be picked. */
-  withReader?: boolean;
+  withSelf?: boolean;
   /** The hint shown beside the current user's name. */
-  readerHint?: string;
+  selfHint?: string;
   /** The ids of users to exclude. */
   without?: readonly string[];
   /** An item shown above the users while the query is empty. */
   first?: ChoiceItem | undefined;
   /** Returns additional results for a query, which are shown below the users. */
-  others?: (words: string) => ChoiceItem[];
+  others?: (query: string) => ChoiceItem[];
 }
 
 /** A search field for picking a user by name. */
-export function PersonPicker({ onPick, withReader = false, readerHint, without = [], first, others }: Props): VNode {
-  const [words, setWords] = useState('');
-  const found = useFoundPeople(words, MOST_ASKED)
-    .filter(({ id = '' }) => (withReader || id !== me.peek()) && !without.includes(id))
-    .slice(0, MOST)
-    .sort(readerLast);
+export function PersonPicker({ onPick, withSelf = false, selfHint, without = [], first, others }: Props): VNode {
+  const [query, setQuery] = useState('');
+  const found = useFoundPeople(query, MAX_REQUESTED)
+    .filter(({ id = '' }) => (withSelf || id !== me.peek()) && !without.includes(id))
+    .slice(0, MAX_SHOWN)
+    .sort(selfLast);
   return (
     <Choice
       label={t('find-person')}
-      words={words}
-      onWords={setWords}
+      query={query}
+      onQuery={setQuery}
       items={[
-        ...(first && !words ? [first] : []),
+        ...(first && !query ? [first] : []),
         ...found.map(person => ({
           key: person.id as string,
           pick: () => {
-            setWords('');
+            setQuery('');
             onPick(person.id as string);
           },
           content: (
             <>
               <Avatar id={person.id as string} size="s" /> <span class="name">{nameOf(person)}</span>
-              <small>{(person.id === me.value && readerHint) || whatOf(person)}</small>
+              <small>{(person.id === me.value && selfHint) || detailsOf(person)}</small>
             </>
           ),
         })),
-        ...(words && others ? others(words) : []),
+        ...(query && others ? others(query) : []),
       ]}
     />
   );

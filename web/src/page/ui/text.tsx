@@ -2,14 +2,14 @@
 // writing direction from its own content.
 import type { ComponentChildren, VNode } from 'preact';
 import { type Inline, inlinesOf } from '../../model/inline.ts';
-import { findMentions, type Named } from '../../model/mentions.ts';
+import { findMentions, type MentionTarget } from '../../model/mentions.ts';
 import { type Block, blocksOf, type Cell, isEmojiOnly } from '../../model/text.ts';
-import { isOwn, roomOf } from '../session.ts';
+import { isOwnOrigin, roomOf } from '../session.ts';
 import { writingExtras } from '../writing/lazy.ts';
 import { withEmoji } from './custom-emoji.tsx';
 
 /** The text's mention targets. Their names are highlighted after an @. */
-type Names = readonly Named[];
+type Names = readonly MentionTarget[];
 
 export function Text({ text, mentions = [] }: { text: string; mentions?: Names }): VNode {
   if (isEmojiOnly(text)) return <p class="emoji-only">{text}</p>;
@@ -138,7 +138,7 @@ export function targetOf(href: string): { room: string; seq: string | undefined 
   const { origin, pathname } = new URL(href, location.origin);
   // Each office has its own origin, and room ids are the same at all of them.
   const [, room, seq] = /^\/rooms\/([0-9a-f]{32})(?:\/(\d+))?$/.exec(pathname) ?? [];
-  return room && (roomOf(room).peek() || isOwn(origin)) ? { room, seq } : undefined;
+  return room && (roomOf(room).peek() || isOwnOrigin(origin)) ? { room, seq } : undefined;
 }
 
 function link(href: string, children: ComponentChildren): VNode {

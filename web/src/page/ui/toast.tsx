@@ -3,21 +3,21 @@ import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 const SHOWN_MS = 5000;
-const said = signal('');
-let end: ReturnType<typeof setTimeout>;
+const message = signal('');
+let timer: ReturnType<typeof setTimeout>;
 
-export function say(text: string): void {
-  clearTimeout(end);
-  said.value = text;
-  end = setTimeout(() => {
-    said.value = '';
+export function showToast(text: string): void {
+  clearTimeout(timer);
+  message.value = text;
+  timer = setTimeout(() => {
+    message.value = '';
   }, SHOWN_MS);
 }
 
 export function Toast(): VNode {
   return (
     <div class="toast" role="status">
-      {said.value && <p>{said.value}</p>}
+      {message.value && <p>{message.value}</p>}
     </div>
   );
 }

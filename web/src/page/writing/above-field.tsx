@@ -2,7 +2,7 @@
 
 import { BadgeCheck, CalendarClock, TriangleAlert, X } from 'lucide';
 import type { VNode } from 'preact';
-import { drafted, draftOf, putDraft, refilled } from '../drafts.ts';
+import { drafted, draftOf, externalChanges, putDraft } from '../drafts.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
 import { roomOf } from '../session.ts';
@@ -22,7 +22,7 @@ export function AboveField({ open, draft, field }: FieldProps & { open: OpenRoom
       {peer && hasLevel3.value && <PeerQuiet open={open} peer={peer} />}
       <ScheduledHere open={open} />
       {isFormatting.value && <Preview field={field} draft={draft} />}
-      <WillAsk draft={draft} />
+      <ConfirmationNote draft={draft} />
     </>
   );
 }
@@ -53,8 +53,8 @@ function ScheduledHere({ open: { id, root } }: { open: OpenRoom }): VNode | null
   );
 }
 
-function WillAsk({ draft }: { draft: string }): VNode | null {
-  refilled.value;
+function ConfirmationNote({ draft }: { draft: string }): VNode | null {
+  externalChanges.value;
   const due = drafted.value.has(draft) && draftOf(draft).acknowledgeBy;
   if (!due) return null;
   return (

@@ -9,7 +9,7 @@ import type { Entry } from '../../model/timeline.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { draftOf, putDraft } from '../drafts.ts';
 import { Excerpt } from '../panel/pins.tsx';
-import { isWritable, tell } from '../room/actions.ts';
+import { isWritable, showError } from '../room/actions.ts';
 import { me, request, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
@@ -19,17 +19,17 @@ import { readUnacknowledged, requestAt, unacknowledged } from './requests.ts';
 import { Roster } from './roster.tsx';
 import { faultOfTime, fieldValueOf, whenOf } from './times.ts';
 
-const USUAL_DAYS = 7;
+const DEFAULT_DAYS = 7;
 
-export function askOfMessage(entry: Entry): void {
+export function requestConfirmationOfMessage(entry: Entry): void {
   const { room, seq } = entry.event;
-  const ask = (due: string) => request('MessageService/AskAcknowledgement', { room, seq, due });
-  showDialog(t('ack-ask'), <DueForm due={requestAt(entry)?.due} action={t('ack-ask-now')} onDue={ask} />);
+  const submit = (due: string) => request('MessageService/AskAcknowledgement', { room, seq, due });
+  showDialog(t('ack-ask'), <DueForm due={requestAt(entry)?.due} action={t('ack-ask-now')} onDue={submit} />);
 }
 
-export function askOfDraft(place: string): void {
-  const ask = (acknowledgeBy: string): void => putDraft(place, { ...draftOf(place), acknowledgeBy });
-  showDialog(t('ack-ask'), <DueForm due={draftOf(place).acknowledgeBy} action={t('ack-add')} onDue={ask} />);
+export function requestConfirmationOfDraft(place: string): void {
+  const submit = (acknowledgeBy: string): void => putDraft(place, { ...draftOf(place), acknowledgeBy });
+  showDialog(t('ack-ask'), <DueForm due={draftOf(place).acknowledgeBy} action={t('ack-add')} onDue={submit} />);
 }
 
 function DueForm({
@@ -42,7 +42,7 @@ function DueForm({
   onDue: (due: string) => unknown;
 }): VNode {
   const dayValueOf = (moment: string | number): string => fieldValueOf(moment).slice(0, 10);
-  const [day, setDay] = useState(dayValueOf(due ?? morningAfter(USUAL_DAYS, clusterNow())));
+  const [day, setDay] = useState(dayValueOf(due ?? morningAfter(DEFAULT_DAYS, clusterNow())));
   const submit = async (): Promise<string | undefined> => {
     const end = new Date(`${day}T23:59`);
     const fault = faultOfTime(end.getTime());
@@ -68,43 +68,45 @@ function DueForm({
 }
 
 export function RequestCard({ entry }: { entry: Entry }): VNode | null {
-  const asked = requestAt(entry);
-  return asked ? <Card asked={asked} isOwn={entry.event.sender === me.value} tabIndex={-1} /> : null;
+  const confirmation = requestAt(entry);
+  return confirmation ? (
+    <Card confirmation={confirmation} isOwn={entry.event.sender === me.value} tabIndex={-1} />
+  ) : null;
 }
 
 function Card({
-  asked,
+  confirmation,
   isOwn,
   tabIndex,
 }: {
-  asked: AcknowledgementRequestJson;
+  confirmation: AcknowledgementRequestJson;
   isOwn: boolean;
   tabIndex: number;
 }): VNode {
-  const { room = '', seq = '', due = '', acknowledged, acknowledgements = '0' } = asked;
+  const { room = '', seq = '', due = '', acknowledged, acknowledgements = '0' } = confirmation;
   const [isBusy, setBusy] = useState(false);
-  const waits = !isOwn && !acknowledged;
+  const isPending = !isOwn && !acknowledged;
   const confirm = ({ currentTarget }: MouseEvent): void => {
     // Move the focus, because this button is about to be removed.
     (currentTarget as Element).closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
     setBusy(true);
     request('MessageService/Acknowledge', { room, seq })
-      .then(readUnacknowledged, tell)
+      .then(readUnacknowledged, showError)
       .finally(() => setBusy(false));
   };
   const deadline = t(Date.parse(due) < clusterNow() ? 'ack-was-due' : 'ack-due', { when: whenOf(due) });
   return (
-    <div class={waits ? 'ack-card pending' : 'ack-card'}>
+    <div class={isPending ? 'ack-card pending' : 'ack-card'}>
       <Icon of={BadgeCheck} size={20} />
       <p>
         <strong>
-          {isOwn ? t('ack-count', { people: Number(acknowledgements) }) : t(waits ? 'ack-please' : 'ack-done')}
+          {isOwn ? t('ack-count', { people: Number(acknowledgements) }) : t(isPending ? 'ack-please' : 'ack-done')}
         </strong>
         <small>
-          {acknowledged ? t('ack-since', { when: whenOf(acknowledged) }) : deadline} {waits && t('ack-on-record')}
+          {acknowledged ? t('ack-since', { when: whenOf(acknowledged) }) : deadline} {isPending && t('ack-on-record')}
         </small>
       </p>
-      {waits && isWritable(room) && (
+      {isPending && isWritable(room) && (
         <button type="button" class="button primary" tabIndex={tabIndex} disabled={isBusy} onClick={confirm}>
           <Icon of={Check} size={16} /> {t('ack-confirm')}
         </button>
@@ -131,13 +133,13 @@ export function Unacknowledged(): VNode | null {
     <section class="writing-list" aria-label={t('ack-waiting')}>
       <h2>{t('ack-waiting')}</h2>
       <ul class="excerpts">
-        {items.map(asked => (
+        {items.map(confirmation => (
           <Excerpt
-            key={`${asked.room}/${asked.seq}`}
-            event={{ ...asked.event, room: asked.room ?? '' }}
-            where={roomNameOf(asked.room)}
+            key={`${confirmation.room}/${confirmation.seq}`}
+            event={{ ...confirmation.event, room: confirmation.room ?? '' }}
+            where={roomNameOf(confirmation.room)}
           >
-            <Card asked={asked} isOwn={false} tabIndex={0} />
+            <Card confirmation={confirmation} isOwn={false} tabIndex={0} />
           </Excerpt>
         ))}
       </ul>

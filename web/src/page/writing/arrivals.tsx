@@ -8,12 +8,12 @@ import { language, t } from '../words.ts';
 import { PeopleList, showDialog } from './dialogs.tsx';
 import { whenOf } from './times.ts';
 
-const MOST_NAMED = 4;
+const MAX_NAMED = 4;
 
 const newcomerOf = ({ kind, person = '', sender = '' }: EventJson): string => (kind === 'invited' ? person : sender);
 
 function namesIn(events: EventJson[]): string {
-  const named = events.length > MOST_NAMED ? events.slice(0, MOST_NAMED - 1) : events;
+  const named = events.length > MAX_NAMED ? events.slice(0, MAX_NAMED - 1) : events;
   const names = named.map(event => nameOf(personOf(newcomerOf(event)).value));
   if (named !== events) names.push(t('arrivals-others', { others: events.length - named.length }));
   return new Intl.ListFormat(language()).format(names);
@@ -33,7 +33,7 @@ export function Arrivals({ events }: { events: readonly EventJson[] }): VNode {
   return (
     <>
       {sentences.join(' · ')}{' '}
-      {byInviter.some(([, { length }]) => length > MOST_NAMED) && (
+      {byInviter.some(([, { length }]) => length > MAX_NAMED) && (
         <button type="button" class="link" tabIndex={-1} onClick={showAll}>
           {t('arrivals-all')}
         </button>

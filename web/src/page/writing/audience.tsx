@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { mayInvite } from '../../shared/news.ts';
-import type { Writing } from '../drafts.ts';
+import type { DraftContent } from '../drafts.ts';
 import { groupSize } from '../groups.ts';
 import { isNonMember, membersOf, mentionsIn } from '../room/members.ts';
 import { namesOf } from '../room/title.tsx';
@@ -15,7 +15,7 @@ import { DialogForm, showDialog } from './dialogs.tsx';
 const CROWD = 20;
 
 /** Returns a warning if the text would notify many users, or an empty string. */
-export function crowdWarning(room: string, { text, chosen = [] }: Writing): string {
+export function crowdWarning(room: string, { text, chosen = [] }: DraftContent): string {
   const { mentionAll, mentionGroups = [] } = mentionsIn(room, text, chosen, '');
   const others = (roomOf(room).peek()?.members ?? 1) - 1;
   const inGroups = mentionGroups.reduce((sum, id) => sum + groupSize(id), 0);
@@ -26,7 +26,7 @@ export function crowdWarning(room: string, { text, chosen = [] }: Writing): stri
 }
 
 /** Shows a confirmation dialog if needed, and returns whether it did. `send` is called if the user confirms. */
-export function askAboutMentions(room: string, writing: Writing, send: () => void): boolean {
+export function askAboutMentions(room: string, writing: DraftContent, send: () => void): boolean {
   if (!writing.text.includes('@')) return false;
   const { mentions = [] } = mentionsIn(room, writing.text, writing.chosen ?? [], '');
   const missing = mentions.filter(person => isNonMember(room, person));

@@ -5,7 +5,7 @@ import { Copy } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { Icon } from '../ui/icon.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
 const highlighter = signal<typeof import('./highlight.tsx') | undefined>(undefined);
@@ -27,11 +27,11 @@ export function CopyCode({ text }: { text: string }): VNode {
   const copy = async ({ currentTarget }: MouseEvent): Promise<void> => {
     try {
       await navigator.clipboard.writeText(text);
-      say(t('code-copied'));
+      showToast(t('code-copied'));
     } catch {
       // Without HTTPS there is no Clipboard API, but a page may still copy the selection.
       getSelection()?.selectAllChildren((currentTarget as Element).previousElementSibling as Element);
-      say(t(document.execCommand('copy') ? 'code-copied' : 'code-selected'));
+      showToast(t(document.execCommand('copy') ? 'code-copied' : 'code-selected'));
     }
   };
   return (

@@ -1,63 +1,63 @@
 // Slash commands. Each makes the same calls as the equivalent button.
 
 import type { CommitJson, RoomJson } from '../../gen/hansard/v1/room_pb.ts';
-import { reminderIn } from '../../model/commands.ts';
+import { parseReminder } from '../../model/commands.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { isNotes, isTalk, mayInvite, type Room } from '../../shared/news.ts';
+import { isDm, isNotes, mayInvite, type Room } from '../../shared/news.ts';
 import { mayCall, startingCall } from '../calls/lazy.ts';
-import { addToDraft, draftOf, dropDraft, type Writing } from '../drafts.ts';
+import { addToDraft, type DraftContent, draftOf, dropDraft } from '../drafts.ts';
 import { notifyOf } from '../notify.ts';
 import { panel } from '../panel/open.ts';
-import { tell } from '../room/actions.ts';
-import type { Offer } from '../room/completion.tsx';
+import { showError } from '../room/actions.ts';
+import type { Suggestion } from '../room/completion.tsx';
 import { SEND } from '../room/saying.ts';
 import { namesOf } from '../room/title.tsx';
-import { go, route } from '../route.ts';
+import { navigate, route } from '../route.ts';
 import { save } from '../saved.ts';
 import { hasLevel3 } from '../server.ts';
 import { link, me, refresh, request, roomOf } from '../session.ts';
-import { become } from '../status-menu.tsx';
-import { refused } from '../ui/form-dialog.tsx';
-import { say } from '../ui/toast.tsx';
+import { setAvailability } from '../status-menu.tsx';
+import { validationError } from '../ui/form-dialog.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { DialogForm, showDialog } from './dialogs.tsx';
 import { inviteesIn } from './short-names.tsx';
 import { faultOfTime, whenOf } from './times.ts';
 
-interface Given {
+interface Invocation {
   room: Room;
   /** The text after the command's name. */
   rest: string;
-  writing: Writing;
+  writing: DraftContent;
 }
 
 interface Command {
   name: string;
-  fits?: (room: Room) => boolean;
+  isAvailable?: (room: Room) => boolean;
   /** Returns the message to show to the user. */
-  run?: (given: Given) => Promise<string>;
+  run?: (invocation: Invocation) => Promise<string>;
 }
 
 const COMMANDS: Command[] = [
-  { name: 'remind', fits: () => hasLevel3.peek(), run: remind },
-  { name: 'call', fits: mayCall, run: startCall },
-  { name: 'invite', fits: room => !room.peer && mayInvite(room), run: invite },
-  { name: 'topic', fits: room => !isTalk(room), run: setTopic },
+  { name: 'remind', isAvailable: () => hasLevel3.peek(), run: remind },
+  { name: 'call', isAvailable: mayCall, run: startCall },
+  { name: 'invite', isAvailable: room => !room.peer && mayInvite(room), run: invite },
+  { name: 'topic', isAvailable: room => !isDm(room), run: setTopic },
   { name: 'away', run: beAway },
   { name: 'back', run: comeBack },
   { name: 'mute', run: toggleMute },
-  { name: 'leave', fits: room => !room.peer && !isNotes(room), run: leave },
+  { name: 'leave', isAvailable: room => !room.peer && !isNotes(room), run: leave },
   // This command is sent as a message.
   { name: 'shrug' },
 ];
 
 function commandsOf(id: string): Command[] {
   const room = roomOf(id).peek();
-  return COMMANDS.filter(({ fits }) => room && (fits?.(room) ?? true));
+  return COMMANDS.filter(({ isAvailable }) => room && (isAvailable?.(room) ?? true));
 }
 
 /** Returns command suggestions. A complete name has none, so that Enter runs the command. */
-export function commandOffers(room: string, before: string): Offer[] {
+export function commandSuggestions(room: string, before: string): Suggestion[] {
   const typed = before.toLowerCase();
   return commandsOf(room)
     .filter(({ name }) => typed && `/${name}`.startsWith(typed) && `/${name}` !== typed)
@@ -80,14 +80,14 @@ export function runCommand(id: string, draft: string, name: string, rest: string
   if (!room || !run) return false;
   // Unlike a message, a pending command would not survive a reload.
   if (link.peek() === 'offline') {
-    say(t('command-offline'));
+    showToast(t('command-offline'));
     return true;
   }
   const writing = draftOf(draft);
   dropDraft(draft);
-  run({ room, rest, writing }).then(say, (error: unknown) => {
+  run({ room, rest, writing }).then(showToast, (error: unknown) => {
     addToDraft(draft, writing);
-    tell(error);
+    showError(error);
   });
   return true;
 }
@@ -103,10 +103,10 @@ export function askAboutCommand(room: string, name: string, sendAsText: () => vo
   );
 }
 
-async function remind({ rest }: Given): Promise<string> {
-  const { what, time } = reminderIn(rest, clusterNow()) ?? {};
-  if (!time) throw refused('command-remind-usage');
-  if (faultOfTime(time)) throw refused('command-remind-time');
+async function remind({ rest }: Invocation): Promise<string> {
+  const { what, time } = parseReminder(rest, clusterNow()) ?? {};
+  if (!time) throw validationError('command-remind-usage');
+  if (faultOfTime(time)) throw validationError('command-remind-time');
   const notes = await request<{ room: RoomJson }>('RoomService/OpenGroupTalk', { people: [me.peek()] });
   const room = notes.room.id ?? '';
   refresh();
@@ -115,40 +115,40 @@ async function remind({ rest }: Given): Promise<string> {
   return t('command-reminder-set', { when: whenOf(time) });
 }
 
-async function startCall({ room }: Given): Promise<string> {
+async function startCall({ room }: Invocation): Promise<string> {
   startingCall.value = room.id;
   return '';
 }
 
-async function invite({ room, rest, writing }: Given): Promise<string> {
+async function invite({ room, rest, writing }: Invocation): Promise<string> {
   if (!rest) {
     panel.value = { kind: 'details' };
     return '';
   }
   const people = await inviteesIn(writing);
-  if (!people.length) throw refused('command-invite-usage');
+  if (!people.length) throw validationError('command-invite-usage');
   for (const person of people) await request('RoomService/InviteMember', { room: room.id, person });
   const readsBack = room.historyShared || room.visibility === 'VISIBILITY_PUBLIC';
   return t(readsBack ? 'command-invited' : 'command-invited-from-now', { names: namesOf(people) });
 }
 
-async function setTopic({ room, rest }: Given): Promise<string> {
-  if (!rest) throw refused('command-topic-usage');
+async function setTopic({ room, rest }: Invocation): Promise<string> {
+  if (!rest) throw validationError('command-topic-usage');
   await request('RoomService/SetRoomTopic', { room: room.id, topic: rest });
   return '';
 }
 
-async function beAway({ rest }: Given): Promise<string> {
-  become('AVAILABILITY_AWAY', { note: rest });
+async function beAway({ rest }: Invocation): Promise<string> {
+  setAvailability('AVAILABILITY_AWAY', { note: rest });
   return t('command-away');
 }
 
 async function comeBack(): Promise<string> {
-  become('AVAILABILITY_AVAILABLE');
+  setAvailability('AVAILABILITY_AVAILABLE');
   return t('command-back');
 }
 
-async function toggleMute({ room }: Given): Promise<string> {
+async function toggleMute({ room }: Invocation): Promise<string> {
   const isMuted = room.notify === 'ROOM_NOTIFY_NOTHING';
   const notify = isMuted ? notifyOf({ ...room, notify: 'ROOM_NOTIFY_UNSPECIFIED' }) : 'ROOM_NOTIFY_NOTHING';
   await request('RoomService/SetRoomNotify', { room: room.id, notify });
@@ -156,13 +156,13 @@ async function toggleMute({ room }: Given): Promise<string> {
   return t(isMuted ? 'command-unmuted' : 'command-muted');
 }
 
-async function leave({ room, rest }: Given): Promise<string> {
+async function leave({ room, rest }: Invocation): Promise<string> {
   // With more text, this is probably a sentence about the command, or names another room.
-  if (rest) throw refused('command-leave-usage');
+  if (rest) throw validationError('command-leave-usage');
   const leaveNow = async (): Promise<undefined> => {
     await request('RoomService/LeaveRoom', { room: room.id });
     refresh();
-    if (route()[1] === room.id) go('/');
+    if (route()[1] === room.id) navigate('/');
   };
   if (room.visibility === 'VISIBILITY_PUBLIC') await leaveNow();
   else

@@ -61,9 +61,9 @@ export function DialogForm({ action, submit, onCancel, children }: FormProps): V
   const submitted = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     setBusy(true);
-    const wrong = await Promise.resolve(submit()).catch(messageOf);
-    if (!wrong && form.current) return closeDialog();
-    setFault(wrong);
+    const error = await Promise.resolve(submit()).catch(messageOf);
+    if (!error && form.current) return closeDialog();
+    setFault(error);
     setBusy(false);
   };
   const cancel = (): void => {
@@ -120,23 +120,23 @@ export function ListState({ of: { items, incomplete, fault } }: { of: Listed<unk
   return incomplete ? <p class="quiet">{t('list-incomplete')}</p> : null;
 }
 
-const PEOPLE_AT_ONCE = 100;
+const PEOPLE_PAGE = 100;
 
 /** Lists users sorted by name, each with an optional note. */
 export function PeopleList({ people }: { people: { id: string; note?: string | undefined }[] }): VNode {
-  const [most, setMost] = useState(PEOPLE_AT_ONCE);
-  const named = people.map(one => ({ ...one, name: nameOf(personOf(one.id).value) }));
+  const [limit, setLimit] = useState(PEOPLE_PAGE);
+  const named = people.map(person => ({ ...person, name: nameOf(personOf(person.id).value) }));
   named.sort((a, b) => a.name.localeCompare(b.name));
   return (
     <ul class="people">
-      {named.slice(0, most).map(({ id, name, note }) => (
+      {named.slice(0, limit).map(({ id, name, note }) => (
         <li key={id}>
           <Avatar id={id} size="s" /> <span>{name}</span> <Outsider id={id} /> <small>{note}</small>
         </li>
       ))}
-      {named.length > most && (
+      {named.length > limit && (
         <li>
-          <button type="button" class="link" onClick={() => setMost(most + PEOPLE_AT_ONCE)}>
+          <button type="button" class="link" onClick={() => setLimit(limit + PEOPLE_PAGE)}>
             {t('show-further')}
           </button>
         </li>

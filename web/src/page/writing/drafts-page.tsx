@@ -6,13 +6,13 @@ import { useEffect } from 'preact/hooks';
 import type { ScheduledMessageJson } from '../../gen/hansard/v1/schedule_pb.ts';
 import { plainText } from '../../model/text.ts';
 import { HELD } from '../../session/fault.ts';
-import { addToDraft, drafted, draftOf, dropDraft, refilled } from '../drafts.ts';
+import { addToDraft, drafted, draftOf, dropDraft, externalChanges } from '../drafts.ts';
 import { isWritable } from '../room/actions.ts';
 import { mentionedIn } from '../room/members.ts';
 import { textOf } from '../room/open-room.ts';
 import { RoomIcon } from '../room/title.tsx';
-import { Act, UnsentRow } from '../room/unsent.tsx';
-import { go } from '../route.ts';
+import { ActionLink, UnsentRow } from '../room/unsent.tsx';
+import { navigate } from '../route.ts';
 import { roomOf, unsent } from '../session.ts';
 import { Page } from '../ui/page.tsx';
 import { Empty } from '../ui/states.tsx';
@@ -37,8 +37,8 @@ export function DraftsPage(): VNode {
   useEffect(() => void readScheduled(), []);
   const { items } = scheduled.value;
   const waiting = unsent.value.filter(({ seq }) => !seq);
-  const later = (items ?? []).filter(one => !isBeingReplaced(one));
-  refilled.value;
+  const scheduledItems = (items ?? []).filter(item => !isBeingReplaced(item));
+  externalChanges.value;
   const drafts = [...drafted.value];
   const section = (title: string, rows: VNode[]): VNode | false =>
     rows.length > 0 && (
@@ -51,30 +51,30 @@ export function DraftsPage(): VNode {
     <Page title={t('drafts-title')}>
       {section(
         t('drafts-unsent'),
-        waiting.map(one => (
-          <li key={one.id}>
-            <Where place={placeOf(one.room, one.body.threadSeq)} />
-            <UnsentRow unsent={one} goesOn />
+        waiting.map(item => (
+          <li key={item.id}>
+            <PlaceLink place={placeOf(item.room, item.body.threadSeq)} />
+            <UnsentRow unsent={item} isContinuation />
           </li>
         )),
       )}
       {section(
         t('drafts-scheduled'),
-        later.map(one => <ScheduledItem key={`${one.room}/${one.seq}`} message={one} />),
+        scheduledItems.map(item => <ScheduledItem key={`${item.room}/${item.seq}`} message={item} />),
       )}
       {section(
         t('drafts-own'),
         drafts.map(draft => <DraftItem key={draft} draft={draft} text={draftOf(draft).text} />),
       )}
       <ListState of={scheduled.value} />
-      {items && !waiting.length && !later.length && !drafts.length && (
+      {items && !waiting.length && !scheduledItems.length && !drafts.length && (
         <Empty title={t('drafts-none')} text={t('drafts-none-text')} />
       )}
     </Page>
   );
 }
 
-function Where({ place, note }: { place: string; note?: string }): VNode {
+function PlaceLink({ place, note }: { place: string; note?: string }): VNode {
   const [room = '', thread] = place.split('/');
   const known = roomOf(room).value;
   return (
@@ -91,7 +91,7 @@ function ScheduledItem({ message }: { message: ScheduledMessageJson }): VNode {
   const hasText = event?.text && refusal !== HELD;
   return (
     <li>
-      <Where place={placeOf(room, event?.threadSeq)} note={whenOf(sendAt)} />
+      <PlaceLink place={placeOf(room, event?.threadSeq)} note={whenOf(sendAt)} />
       <div class="text">
         {event?.text ? <Text text={event.text} mentions={mentionedIn(event)} /> : <p class="deleted">{t('deleted')}</p>}
       </div>
@@ -105,15 +105,15 @@ function ScheduledItem({ message }: { message: ScheduledMessageJson }): VNode {
           {refusal === HELD && <p>{t('later-held')}</p>}
           {hasText && isWritable(room) && (
             <>
-              <Act
+              <ActionLink
                 of={Pencil}
                 label={t('edit')}
                 onClick={() => showDialog(t('later-change'), <ChangeScheduled message={message} />)}
               />
-              <Act of={Send} label={t('later-now')} onClick={() => void replaceScheduled(message)} />
+              <ActionLink of={Send} label={t('later-now')} onClick={() => void replaceScheduled(message)} />
             </>
           )}
-          <Act
+          <ActionLink
             of={X}
             label={t(!hasText ? 'later-remove' : refusal ? 'later-to-drafts' : 'later-cancel')}
             onClick={() => void cancelScheduled(message)}
@@ -129,9 +129,9 @@ function Unconfirmed({ message }: { message: ScheduledMessageJson }): VNode {
     <footer class="saved-tools">
       <p>{t('later-unconfirmed')}</p>
       {message.event?.text && isWritable(message.room) && (
-        <Act of={Check} label={t('later-confirm')} onClick={() => void confirmScheduled(message)} />
+        <ActionLink of={Check} label={t('later-confirm')} onClick={() => void confirmScheduled(message)} />
       )}
-      <Act of={Trash2} label={t('discard')} onClick={() => void discardScheduled(message)} />
+      <ActionLink of={Trash2} label={t('discard')} onClick={() => void discardScheduled(message)} />
     </footer>
   );
 }
@@ -144,7 +144,7 @@ function DraftItem({ draft, text }: { draft: string; text: string }): VNode {
       addToDraft(place, { text });
       dropDraft(draft);
     }
-    go(pathOf(place));
+    navigate(pathOf(place));
   };
   const discard = (): void =>
     showDialog(
@@ -155,13 +155,13 @@ function DraftItem({ draft, text }: { draft: string; text: string }): VNode {
     );
   return (
     <li>
-      <Where place={place} note={kind ? t('drafts-kind', { kind: kind.replace(/-.*/, '') }) : ''} />
+      <PlaceLink place={place} note={kind ? t('drafts-kind', { kind: kind.replace(/-.*/, '') }) : ''} />
       <div class="text">
         <Text text={text} />
       </div>
       <footer class="saved-tools">
-        {isWritable(place.split('/')[0]) && <Act of={Pencil} label={t('drafts-resume')} onClick={resume} />}
-        <Act of={Trash2} label={t('discard')} onClick={discard} />
+        {isWritable(place.split('/')[0]) && <ActionLink of={Pencil} label={t('drafts-resume')} onClick={resume} />}
+        <ActionLink of={Trash2} label={t('discard')} onClick={discard} />
       </footer>
     </li>
   );

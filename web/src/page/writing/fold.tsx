@@ -23,19 +23,19 @@ export const mayFold = (entry: Entry): boolean =>
 interface Props {
   entry: Entry;
   /** A linked message starts expanded, because a search hit may be anywhere in it. */
-  isSought: boolean;
+  isTarget: boolean;
   children: ComponentChildren;
 }
 
-export function Fold({ entry, isSought, children }: Props): VNode {
-  const whole = useRef<HTMLDivElement>(null);
+export function Fold({ entry, isTarget, children }: Props): VNode {
+  const content = useRef<HTMLDivElement>(null);
   const [isTall, setTall] = useState(false);
-  const [isOpen, setOpen] = useState(isSought || (unfolded.get(entry.event) ?? false));
+  const [isOpen, setOpen] = useState(isTarget || (unfolded.get(entry.event) ?? false));
   unfolded.set(entry.event, isOpen);
   useLayoutEffect(() => {
-    const measure = (): void => setTall((whole.current?.offsetHeight ?? 0) > TALL_PX);
+    const measure = (): void => setTall((content.current?.offsetHeight ?? 0) > TALL_PX);
     const observer = new ResizeObserver(() => requestAnimationFrame(measure));
-    observer.observe(whole.current as Element);
+    observer.observe(content.current as Element);
     measure();
     return () => observer.disconnect();
   }, []);
@@ -46,7 +46,7 @@ export function Fold({ entry, isSought, children }: Props): VNode {
   return (
     <>
       <div class={isTall && !isOpen ? 'text-folded' : undefined} onFocusCapture={revealFocus}>
-        <div ref={whole} class="text-whole">
+        <div ref={content} class="text-whole">
           {children}
         </div>
       </div>

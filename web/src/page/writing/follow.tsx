@@ -5,25 +5,25 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListThreadResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import type { Entry } from '../../model/timeline.ts';
-import { tell, threadOf } from '../room/actions.ts';
+import { showError, threadOf } from '../room/actions.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { call, me, request, threadChanges } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { MenuItem } from '../ui/popup.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 
 /** Undefined until loaded. Replying follows a thread automatically, so this reloads when `ownLast` changes. */
 function useFollowing(room: string, rootSeq: string, ownLast = 0): boolean | undefined {
   const [isFollowing, setFollowing] = useState<boolean>();
   useEffect(() => {
-    let isWanted = true;
+    let isCurrent = true;
     call<ListThreadResponseJson>('MessageService/ListThread', { room, rootSeq, pageSize: 1 }).then(
-      ({ following = false }) => isWanted && setFollowing(following),
+      ({ following = false }) => isCurrent && setFollowing(following),
       () => undefined,
     );
     return () => {
-      isWanted = false;
+      isCurrent = false;
     };
   }, [room, rootSeq, ownLast, threadChanges.value]);
   return isFollowing;
@@ -41,7 +41,7 @@ export function FollowBar({ open }: { open: OpenRoom }): VNode {
       {isFollowing !== undefined && (
         <>
           <small role="status">{t(isFollowing ? 'follow-on' : 'follow-off')}</small>
-          <button type="button" class="button" onClick={() => void follow(open.id, root, isFollowing).catch(tell)}>
+          <button type="button" class="button" onClick={() => void follow(open.id, root, isFollowing).catch(showError)}>
             <Icon of={isFollowing ? BellOff : Bell} size={16} /> {t(isFollowing ? 'follow-stop' : 'follow-start')}
           </button>
         </>
@@ -50,13 +50,16 @@ export function FollowBar({ open }: { open: OpenRoom }): VNode {
   );
 }
 
-export function FollowItem({ entry, closing }: { entry: Entry; closing: (act: () => void) => () => void }): VNode {
+export function FollowItem({ entry, closing }: { entry: Entry; closing: (action: () => void) => () => void }): VNode {
   const { room = '', sender } = entry.event;
   const threadSeq = String(threadOf(entry));
   // The menu is positioned by its height, so show the item immediately, with a guess at the state.
   const isFollowing = useFollowing(room, threadSeq) ?? [sender, ...(entry.thread?.people ?? [])].includes(me.value);
   const toggle = (): void =>
-    void follow(room, threadSeq, isFollowing).then(() => say(t(isFollowing ? 'follow-off' : 'follow-on')), tell);
+    void follow(room, threadSeq, isFollowing).then(
+      () => showToast(t(isFollowing ? 'follow-off' : 'follow-on')),
+      showError,
+    );
   return (
     <MenuItem icon={<Icon of={isFollowing ? BellOff : Bell} />} onClick={closing(toggle)}>
       {t(isFollowing ? 'follow-stop-item' : 'follow-start-item')}

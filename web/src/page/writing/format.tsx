@@ -20,8 +20,8 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { asBlock, linkTo, nextItem, type Replacement, toggleLines, toggleMark } from '../../model/formatting.ts';
 import { safeLink } from '../../model/inline.ts';
-import { MOST_BYTES } from '../../model/text.ts';
-import { drafted, draftOf, refilled } from '../drafts.ts';
+import { MAX_TEXT_BYTES } from '../../model/text.ts';
+import { drafted, draftOf, externalChanges } from '../drafts.ts';
 import { trimmed } from '../room/saying.ts';
 import { shortcuts } from '../shortcuts.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -106,7 +106,7 @@ export function FormatBar(props: FieldProps): VNode | null {
   }, [field, isShown]);
   if (!isShown || !field) return null;
 
-  const button = (label: string, icon: IconNode, act: () => void, key = ''): VNode => (
+  const button = (label: string, icon: IconNode, action: () => void, key = ''): VNode => (
     <button
       type="button"
       class="icon-button"
@@ -114,7 +114,7 @@ export function FormatBar(props: FieldProps): VNode | null {
       aria-label={label}
       title={key ? `${label} (${commandKey(key)})` : label}
       onMouseDown={keepFocus}
-      onClick={act}
+      onClick={action}
     >
       <Icon of={icon} />
     </button>
@@ -124,13 +124,13 @@ export function FormatBar(props: FieldProps): VNode | null {
     const column = t('format-column');
     replaceIn(field, asBlock(field, '| ', `${column} 1`, ` | ${column} 2 |\n| --- | --- |\n| … | … |`));
   };
-  const walk = (event: KeyboardEvent): void => {
+  const onToolbarKey = (event: KeyboardEvent): void => {
     // An open menu handles its own keys.
     if ((event.target as Element).parentElement === event.currentTarget)
       focusNext(event, event.currentTarget as Element, ':scope > button', true);
   };
   return (
-    <div class="format-bar" role="toolbar" aria-label={t('formatting')} onKeyDown={walk}>
+    <div class="format-bar" role="toolbar" aria-label={t('formatting')} onKeyDown={onToolbarKey}>
       {button(t('format-bold'), Bold, () => formatByKey(field, 'b'), 'B')}
       {button(t('format-italic'), Italic, () => formatByKey(field, 'i'), 'I')}
       {button(t('format-strike'), Strikethrough, () => replaceIn(field, toggleMark(field, '~~')))}
@@ -168,7 +168,7 @@ export function FormatBar(props: FieldProps): VNode | null {
 function LinkForm({ field }: { field: HTMLTextAreaElement }): VNode {
   // Save the selection, because the field loses it while a dialog is open.
   const [{ from, to }] = useState({ from: field.selectionStart, to: field.selectionEnd });
-  const [words, setWords] = useState(selectedIn(field));
+  const [label, setLabel] = useState(selectedIn(field));
   const [typed, setTyped] = useState('');
   const submit = (): string | undefined => {
     const address = safeLink(/^\w+:(?!\d)/.test(typed) ? typed : `https://${typed}`);
@@ -176,7 +176,7 @@ function LinkForm({ field }: { field: HTMLTextAreaElement }): VNode {
     // Close the dialog first, because the field cannot take the focus while it is open.
     closeDialog();
     field.setSelectionRange(from, to);
-    insert(field, linkTo(address, words) + (selectedIn(field).endsWith(' ') ? ' ' : ''));
+    insert(field, linkTo(address, label) + (selectedIn(field).endsWith(' ') ? ' ' : ''));
     return undefined;
   };
   return (
@@ -192,7 +192,7 @@ function LinkForm({ field }: { field: HTMLTextAreaElement }): VNode {
       </label>
       <label>
         {t('format-words')}
-        <input value={words} onInput={event => setWords(event.currentTarget.value)} />
+        <input value={label} onInput={event => setLabel(event.currentTarget.value)} />
       </label>
     </DialogForm>
   );
@@ -212,9 +212,9 @@ export function Preview({ draft, ...props }: FieldProps & { draft: string }): VN
     if (field?.value)
       box.current?.scrollTo(0, ((scrollHeight - clientHeight) * field.selectionEnd) / field.value.length);
   });
-  refilled.value;
+  externalChanges.value;
   const { text } = trimmed(draftOf(draft));
-  if (!drafted.value.has(draft) || !text || text.length > MOST_BYTES) return null;
+  if (!drafted.value.has(draft) || !text || text.length > MAX_TEXT_BYTES) return null;
   return (
     <section ref={box} class="draft-preview" aria-label={t('format-preview')}>
       <small>{t('format-preview')}</small>

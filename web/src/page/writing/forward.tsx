@@ -7,7 +7,7 @@ import { useRef, useState } from 'preact/hooks';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { matches } from '../../model/find.ts';
 import { type Quoted, quoteOf } from '../../model/quote.ts';
-import { bytesOf, MOST_BYTES } from '../../model/text.ts';
+import { byteLength, MAX_TEXT_BYTES } from '../../model/text.ts';
 import type { Entry } from '../../model/timeline.ts';
 import { useFoundPeople } from '../directory.ts';
 import { addToDraft, dropDraft, endDraft } from '../drafts.ts';
@@ -16,22 +16,22 @@ import { mayPostIn } from '../room/actions.ts';
 import { mentionsIn, readMembers } from '../room/members.ts';
 import { SEND } from '../room/saying.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
-import { go } from '../route.ts';
+import { navigate } from '../route.ts';
 import { link, me, personOf, refresh, request, roomOf, rooms, send, unsent } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Choice } from '../ui/choice.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { nameOf, whatOf } from '../ui/name.ts';
+import { detailsOf, nameOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { crowdWarning } from './audience.tsx';
 import { DialogForm, showDialog, useDraft } from './dialogs.tsx';
 import { pathOf } from './places.ts';
 
-const MOST_OFFERED = 8;
+const MAX_OFFERED = 8;
 /** A quote in the composer leaves this many bytes for the reply. */
-const ANSWER_BYTES = 2000;
+const REPLY_BYTES = 2000;
 
 /** A room, a user, or both if a DM with that user exists. */
 interface Target {
@@ -44,7 +44,7 @@ function quotedOf({ event: { room, sender = '', files }, seq, text }: Entry): Qu
 }
 
 export function quote(entry: Entry, place: string): void {
-  addToDraft(place, { text: `${quoteOf(quotedOf(entry), '', MOST_BYTES - ANSWER_BYTES)}\n\n` });
+  addToDraft(place, { text: `${quoteOf(quotedOf(entry), '', MAX_TEXT_BYTES - REPLY_BYTES)}\n\n` });
   document.querySelector<HTMLElement>(place.includes('/') ? '.thread textarea' : '.room-main textarea')?.focus();
 }
 
@@ -62,14 +62,14 @@ function Forwarding({ entry }: { entry: Entry }): VNode {
 }
 
 function Targets({ onPick }: { onPick: (target: Target) => void }): VNode {
-  const [words, setWords] = useState('');
-  const fitting = rooms.value
-    .filter(room => matches(titleOf(room), words) && mayPostIn(room.id))
+  const [query, setQuery] = useState('');
+  const matching = rooms.value
+    .filter(room => matches(titleOf(room), query) && mayPostIn(room.id))
     .sort((a, b) => b.active - a.active || b.created - a.created);
   // For a typed name, rank the user above any group DM that includes them.
-  const talks = fitting.filter(({ peers }) => words && peers);
-  const own = fitting.filter(room => !talks.includes(room)).slice(0, MOST_OFFERED);
-  const people = useFoundPeople(words, MOST_OFFERED).filter(
+  const groupDms = matching.filter(({ peers }) => query && peers);
+  const own = matching.filter(room => !groupDms.includes(room)).slice(0, MAX_OFFERED);
+  const people = useFoundPeople(query, MAX_OFFERED).filter(
     ({ id }) => id !== me.value && !own.some(({ peer }) => peer === id),
   );
   const item = (group: string, target: Target) => ({
@@ -81,9 +81,9 @@ function Targets({ onPick }: { onPick: (target: Target) => void }): VNode {
   const items = [
     ...own.map(({ id, peer }) => item(t('rooms'), { room: id, person: peer })),
     ...people.map(({ id = '' }) => item(t('people'), { person: id })),
-    ...talks.slice(0, MOST_OFFERED).map(({ id }) => item(t('group-talks'), { room: id, person: '' })),
+    ...groupDms.slice(0, MAX_OFFERED).map(({ id }) => item(t('group-talks'), { room: id, person: '' })),
   ];
-  return <Choice label={t('forward-find')} words={words} onWords={setWords} items={items} />;
+  return <Choice label={t('forward-find')} query={query} onQuery={setQuery} items={items} />;
 }
 
 function TargetName({ room = '', person }: Target): VNode {
@@ -100,17 +100,17 @@ function TargetName({ room = '', person }: Target): VNode {
       <span class="name">
         <PersonName id={person} />
       </span>
-      <small>{whatOf(personOf(person).value)}</small>
+      <small>{detailsOf(personOf(person).value)}</small>
     </>
   );
 }
 
 /** Whether the message that was just sent is committed, as opposed to refused or waiting for a connection. */
-function arrives(room: string, text: string): Promise<boolean> {
+function isCommitted(room: string, text: string): Promise<boolean> {
   let stop: () => void;
   return new Promise<boolean>(resolve => {
     stop = effect(() => {
-      const waiting = unsent.value.findLast(one => one.room === room && one.body.text === text);
+      const waiting = unsent.value.findLast(item => item.room === room && item.body.text === text);
       if (!waiting || waiting.seq) resolve(true);
       else if (waiting.refused || link.value !== 'up' || roomOf(room).value?.asOf) resolve(false);
     });
@@ -129,7 +129,7 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
   const heading = useRef<HTMLParagraphElement>(null);
   const submit = async (): Promise<string | undefined> => {
     const text = quoteOf(quotedOf(entry), comment.trim());
-    if (bytesOf(text) > MOST_BYTES) return t('too-long', { over: bytesOf(text) - MOST_BYTES });
+    if (byteLength(text) > MAX_TEXT_BYTES) return t('too-long', { over: byteLength(text) - MAX_TEXT_BYTES });
     const room =
       target.room ?? (await request<{ room: RoomJson }>('RoomService/OpenDirectRoom', { person })).room.id ?? '';
     if (!target.room) refresh();
@@ -141,14 +141,14 @@ function ForwardForm({ entry, target, onOther }: { entry: Entry; target: Target;
       dropDraft(place);
       addToDraft(room, { text });
       attach(room, copies);
-      go(pathOf(room));
+      navigate(pathOf(room));
       return undefined;
     }
     endDraft(place);
     await send(room, SEND, { text, ...mentionsIn(room, comment, [], '') }, { place });
-    if (await arrives(room, text)) say(t('forwarded'));
+    if (await isCommitted(room, text)) showToast(t('forwarded'));
     // In the target room, the user sees the message pending, or the reason for its refusal.
-    else if (heading.current) go(pathOf(room));
+    else if (heading.current) navigate(pathOf(room));
     return undefined;
   };
   const warning = (text: string): VNode => (

@@ -5,12 +5,12 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ScheduledMessageJson } from '../../gen/hansard/v1/schedule_pb.ts';
 import { morningAfter, nextMorningIn } from '../../model/morning.ts';
-import { bytesOf, MOST_BYTES } from '../../model/text.ts';
+import { byteLength, MAX_TEXT_BYTES } from '../../model/text.ts';
 import { localTime } from '../../model/time.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { draftOf, dropDraft } from '../drafts.ts';
 import { attachedTo } from '../files/attached.ts';
-import { chosenIn, mentionsIn, readMembers } from '../room/members.ts';
+import { mentionsIn, pickedIn, readMembers } from '../room/members.ts';
 import { trimmed } from '../room/saying.ts';
 import { hasLevel3 } from '../server.ts';
 import { personOf, roomOf } from '../session.ts';
@@ -19,13 +19,13 @@ import { isTouch } from '../ui/keys.ts';
 import { nameOf } from '../ui/name.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
-import { askOfDraft } from './acknowledge.tsx';
+import { requestConfirmationOfDraft } from './acknowledge.tsx';
 import { DialogForm, showDialog, useDraft } from './dialogs.tsx';
 import { placeOf } from './places.ts';
 import { replaceScheduled } from './scheduled.ts';
 import { faultOfTime, fieldValueOf, whenOf } from './times.ts';
 
-const MOST_MORNINGS = 3;
+const MAX_MORNINGS = 3;
 
 interface Recipient {
   name: string;
@@ -42,7 +42,7 @@ function recipientsOf(room: string, mentioned: readonly string[] = []): Recipien
     if (timeZone && localTime(timeZone) && !byZone.has(timeZone))
       byZone.set(timeZone, { name: nameOf(person), timeZone });
   }
-  return [...byZone.values()].slice(0, MOST_MORNINGS);
+  return [...byZone.values()].slice(0, MAX_MORNINGS);
 }
 
 interface OptionsProps {
@@ -65,12 +65,12 @@ function Options({ place, onSchedule, close }: OptionsProps & { close: () => voi
   const recipients = recipientsOf(room, mentionsIn(room, text, chosen, '').mentions);
   const now = clusterNow();
   const toMonday = (8 - new Date(now).getDay()) % 7 || 7;
-  const item = (label: string, icon: IconNode, act: () => void, note = ''): VNode => {
+  const item = (label: string, icon: IconNode, action: () => void, note = ''): VNode => {
     const choose = (): void => {
       const field = document.activeElement?.closest('form')?.querySelector('textarea');
       close();
       if (!isTouch()) field?.focus();
-      act();
+      action();
     };
     return (
       <MenuItem icon={<Icon of={icon} />} onClick={choose}>
@@ -115,7 +115,7 @@ function Options({ place, onSchedule, close }: OptionsProps & { close: () => voi
         </>
       )}
       <hr />
-      {item(t('ack-ask-item'), BadgeCheck, () => askOfDraft(place))}
+      {item(t('ack-ask-item'), BadgeCheck, () => requestConfirmationOfDraft(place))}
     </>
   );
 }
@@ -166,10 +166,10 @@ export function ChangeScheduled({ message }: { message: ScheduledMessageJson }):
   const change = async (sendAt: string): Promise<string | undefined> => {
     const { text } = trimmed({ text: typed });
     if (!text) return t('later-no-text');
-    if (bytesOf(text) > MOST_BYTES) return t('too-long', { over: bytesOf(text) - MOST_BYTES });
+    if (byteLength(text) > MAX_TEXT_BYTES) return t('too-long', { over: byteLength(text) - MAX_TEXT_BYTES });
     if (text.includes('@')) await readMembers(room);
-    const said = text === event.text ? {} : { text, ...mentionsIn(room, text, chosenIn(text, event), '') };
-    await replaceScheduled(message, { ...said, sendAt }, place);
+    const textChanges = text === event.text ? {} : { text, ...mentionsIn(room, text, pickedIn(text, event), '') };
+    await replaceScheduled(message, { ...textChanges, sendAt }, place);
     return undefined;
   };
   return (

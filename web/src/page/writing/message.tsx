@@ -9,7 +9,7 @@ import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
 import type { Unsent } from '../../shared/news.ts';
-import { isWritable, mayPostIn, tell } from '../room/actions.ts';
+import { isWritable, mayPostIn, showError } from '../room/actions.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';
 import { me, personOf } from '../session.ts';
@@ -18,9 +18,9 @@ import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { MenuItem } from '../ui/popup.tsx';
 import { targetOf } from '../ui/text.tsx';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { askOfMessage, RequestCard } from './acknowledge.tsx';
+import { RequestCard, requestConfirmationOfMessage } from './acknowledge.tsx';
 import { FollowItem } from './follow.tsx';
 import { forward, quote } from './forward.tsx';
 import { roomNameOf } from './places.ts';
@@ -30,29 +30,30 @@ import { useMessage } from './reading.ts';
 import { requestAt } from './requests.ts';
 import { whenOf } from './times.ts';
 
-const MOST_PREVIEWS = 3;
-const LONGEST_PREVIEW = 400;
+const MAX_PREVIEWS = 3;
+const MAX_PREVIEW_LENGTH = 400;
 
 interface ItemsProps {
   entry: Entry;
   /** The room or thread in which the message is shown. */
   place: string;
   /** Wraps an action so that it closes the menu first. */
-  closing: (act: () => void) => () => void;
+  closing: (action: () => void) => () => void;
 }
 
 export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
   const { room = '', sender, call } = entry.event;
-  const item = (label: string, icon: IconNode, act: () => void): VNode => (
-    <MenuItem icon={<Icon of={icon} />} onClick={closing(act)}>
+  const item = (label: string, icon: IconNode, action: () => void): VNode => (
+    <MenuItem icon={<Icon of={icon} />} onClick={closing(action)}>
       {label}
     </MenuItem>
   );
   const mark = (): void => {
     openedRoom(room)?.markUnread(entry.seq);
-    say(t('marked-from-here'));
+    showToast(t('marked-from-here'));
   };
-  const copy = (): void => void navigator.clipboard.writeText(entry.text).then(() => say(t('text-copied')), tell);
+  const copy = (): void =>
+    void navigator.clipboard.writeText(entry.text).then(() => showToast(t('text-copied')), showError);
   const mayAsk = hasLevel3.value && sender === me.value && isWritable(room);
   return (
     <>
@@ -60,7 +61,8 @@ export function MessageItems({ entry, place, closing }: ItemsProps): VNode {
       {hasLevel3.value && isWritable(room) && <FollowItem entry={entry} closing={closing} />}
       {!call && mayPostIn(place) && item(t('quote-message'), TextQuote, () => quote(entry, place))}
       {!call && item(t('forward-item'), Forward, () => forward(entry))}
-      {mayAsk && item(t(requestAt(entry) ? 'ack-move' : 'ack-ask-item'), BadgeCheck, () => askOfMessage(entry))}
+      {mayAsk &&
+        item(t(requestAt(entry) ? 'ack-move' : 'ack-ask-item'), BadgeCheck, () => requestConfirmationOfMessage(entry))}
       {entry.reactions.length > 0 && item(t('who-reacted'), UsersRound, () => showReactors(entry))}
       {navigator.clipboard && item(t('copy-text'), Copy, copy)}
     </>
@@ -75,7 +77,7 @@ export function BelowMessage({ entry }: { entry: Entry }): VNode {
   });
   return (
     <>
-      {linked.slice(0, MOST_PREVIEWS)}
+      {linked.slice(0, MAX_PREVIEWS)}
       <RequestCard entry={entry} />
       <ProvisionalMark entry={entry} />
     </>
@@ -99,7 +101,7 @@ function LinkPreview({ room, seq }: { room: string; seq: string }): VNode | null
           {roomNameOf(room)} · {dayAndTimeOf(Date.parse(time))}
         </small>
       </header>
-      <p dir="auto">{plainText(text).slice(0, LONGEST_PREVIEW)}</p>
+      <p dir="auto">{plainText(text).slice(0, MAX_PREVIEW_LENGTH)}</p>
     </a>
   );
 }

@@ -2,7 +2,7 @@
 import { asBlock } from '../../model/formatting.ts';
 import { withMarks } from '../../model/pasted.ts';
 import { tableOf } from '../../model/spreadsheet.ts';
-import { isInCode, MOST_BYTES } from '../../model/text.ts';
+import { isInCode, MAX_TEXT_BYTES } from '../../model/text.ts';
 import { insert } from '../ui/insert.ts';
 import { isFormatting, replaceIn, selectedIn } from './format.tsx';
 
@@ -11,7 +11,8 @@ export function pasteFormatted({ clipboardData, currentTarget }: ClipboardEvent)
   const field = currentTarget as HTMLTextAreaElement;
   const text = clipboardData?.getData('text/plain').replaceAll('\r\n', '\n') ?? '';
   const html = clipboardData?.getData('text/html') ?? '';
-  if (isInCode(field.value.slice(0, field.selectionStart)) || field.readOnly || text.length > MOST_BYTES) return false;
+  if (isInCode(field.value.slice(0, field.selectionStart)) || field.readOnly || text.length > MAX_TEXT_BYTES)
+    return false;
   const table = tableOf(text, html);
   if (table) {
     replaceIn(field, asBlock(field, `${table}\n\n`));

@@ -6,7 +6,7 @@ import type { GetQuietTimesResponseJson } from '../../gen/hansard/v1/push_pb.ts'
 import { isQuiet, isWeekend } from '../../model/quiet.ts';
 import { plainText } from '../../model/text.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { reachOf, useLocalTime } from '../people.tsx';
+import { availabilityOf, useLocalTime } from '../people.tsx';
 import type { OpenRoom } from '../room/open-room.ts';
 import { SEND } from '../room/saying.ts';
 import { callOnce, me, personOf, send, unsent } from '../session.ts';
@@ -16,7 +16,7 @@ import { t } from '../words.ts';
 
 /** A message can be marked as urgent for this long after it was sent. */
 const FRESH_MS = 3_600_000;
-const LONGEST_EXCERPT = 140;
+const MAX_EXCERPT_LENGTH = 140;
 
 /** Returns a date whose local fields show the current time in a zone. Defaults to the user's own zone. */
 function clockIn(timeZone: string | undefined): Date {
@@ -49,12 +49,12 @@ export function PeerQuiet({ open, peer }: { open: OpenRoom; peer: string }): VNo
     !(
       isQuiet(begin, end, clock) ||
       (weekends && isWeekend(clock)) ||
-      (own && reachOf(person, undefined).word === 'busy')
+      (own && availabilityOf(person, undefined).word === 'busy')
     )
   )
     return null;
-  const insist = (): void => {
-    const text = [...plainText(own?.text ?? '')].slice(0, LONGEST_EXCERPT).join('');
+  const notifyAnyway = (): void => {
+    const text = [...plainText(own?.text ?? '')].slice(0, MAX_EXCERPT_LENGTH).join('');
     void send(open.id, SEND, { text: t('peer-urgent', { text }), mentionAll: true });
   };
   const isSending = unsent.value.some(({ room, refused }) => room === open.id && !refused);
@@ -64,7 +64,7 @@ export function PeerQuiet({ open, peer }: { open: OpenRoom; peer: string }): VNo
       <span>
         {t('peer-quiet', { name: nameOf(person) })}{' '}
         {takesUrgent && own && !own.event.mentionAll && !isSending && (
-          <button type="button" class="link" onClick={insist}>
+          <button type="button" class="link" onClick={notifyAnyway}>
             {t('peer-notify')}
           </button>
         )}

@@ -10,33 +10,33 @@ import { EmojiOf } from '../ui/custom-emoji.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { ListState, PeopleList, showDialog } from './dialogs.tsx';
-import { type Listed, readList, useAbout } from './reading.ts';
+import { type Listed, readList, useMessageData } from './reading.ts';
 
-const MOST_IN_TIP = 12;
+const MAX_IN_TIP = 12;
 
 function useReactors({ event: { room = '', seq = '' }, reactions }: Entry): Listed<PersonReactionsJson> {
   const read = async (): Promise<Listed<PersonReactionsJson>> => {
     if (hasLevel3.peek()) return readList('ListReactions', 'people', { room, seq });
     // Below feature level 3, only the reactions in the loaded part of the history are known.
     const items = reactions.flatMap(({ reaction }) =>
-      (openedRoom(room)?.who(Number(seq), reaction) ?? []).map(person => ({ person, reactions: [reaction] })),
+      (openedRoom(room)?.reactorsOf(Number(seq), reaction) ?? []).map(person => ({ person, reactions: [reaction] })),
     );
     return { items, incomplete: items.length < reactions.reduce((sum, { people }) => sum + people, 0) };
   };
-  return useAbout(room, seq, ['reaction', 'reaction_ended'], read) ?? {};
+  return useMessageData(room, seq, ['reaction', 'reaction_ended'], read) ?? {};
 }
 
-const whoBy = (all: PersonReactionsJson[], reaction: string): string[] =>
+const peopleWith = (all: PersonReactionsJson[], reaction: string): string[] =>
   all.flatMap(({ person = '', reactions }) => (reactions?.includes(reaction) ? person : []));
 
 export function ReactorsTip({ id, entry, reaction }: { id: string; entry: Entry; reaction: string }): VNode | null {
   const { items = [] } = useReactors(entry);
-  const names = whoBy(items, reaction)
-    .slice(0, MOST_IN_TIP)
+  const names = peopleWith(items, reaction)
+    .slice(0, MAX_IN_TIP)
     .map(person => nameOf(personOf(person).value))
     .sort((a, b) => a.localeCompare(b));
   if (!names.length) return null;
-  const others = (entry.reactions.find(one => one.reaction === reaction)?.people ?? 0) - names.length;
+  const others = (entry.reactions.find(other => other.reaction === reaction)?.people ?? 0) - names.length;
   if (others > 0) names.push(t('reactors-others', { others }));
   return (
     <p id={id} class="reactors-tip" role="tooltip">
@@ -54,7 +54,7 @@ function Reactors({ entry }: { entry: Entry }): VNode {
   const { items = [] } = listed;
   const groups = [...new Set(items.flatMap(({ reactions = [] }) => reactions))].map(reaction => ({
     reaction,
-    people: whoBy(items, reaction),
+    people: peopleWith(items, reaction),
   }));
   groups.sort((a, b) => b.people.length - a.people.length);
   return (

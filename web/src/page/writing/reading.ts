@@ -6,7 +6,7 @@ import { messageOf } from '../room/open-room.ts';
 import { call, roomOf, unwatch, type Watcher, watch } from '../session.ts';
 
 const PAGE = 1000;
-const MOST_PAGES = 20;
+const MAX_PAGES = 20;
 
 export interface Listed<Item> {
   /** Undefined until loaded. */
@@ -18,12 +18,12 @@ export interface Listed<Item> {
 
 /** Fetches the pages of a `MessageService` list, and concatenates their `field` arrays. */
 export async function readList<Item>(method: string, field: string, body: object = {}): Promise<Listed<Item>> {
-  type Answer = Record<string, Item[]> & { nextPageToken?: string; incomplete?: boolean };
+  type ListPage = Record<string, Item[]> & { nextPageToken?: string; incomplete?: boolean };
   const items: Item[] = [];
   let [pageToken, incomplete] = ['', false];
   try {
-    for (let pages = 0; pages < MOST_PAGES; pages++) {
-      const page = await call<Answer>(`MessageService/${method}`, { ...body, pageSize: PAGE, pageToken });
+    for (let pages = 0; pages < MAX_PAGES; pages++) {
+      const page = await call<ListPage>(`MessageService/${method}`, { ...body, pageSize: PAGE, pageToken });
       items.push(...(page[field] ?? []));
       incomplete ||= page.incomplete ?? false;
       pageToken = page.nextPageToken ?? '';
@@ -36,7 +36,7 @@ export async function readList<Item>(method: string, field: string, body: object
 }
 
 /** Wraps `read` so that calls run one at a time and responses stay in order. Calls during a run cause one more run. */
-export function inTurn(read: () => Promise<void>): () => Promise<void> {
+export function coalesced(read: () => Promise<void>): () => Promise<void> {
   let [isReading, isStale] = [false, false];
   return async () => {
     isStale = true;
@@ -51,45 +51,45 @@ export function inTurn(read: () => Promise<void>): () => Promise<void> {
 }
 
 /** Subscribes to a room's new events, and calls `reset` if some were missed. Returns a function that unsubscribes. */
-export function followRoom(room: string, hear: (event: EventJson) => void, reset: () => void): () => void {
+export function followRoom(room: string, onEvent: (event: EventJson) => void, reset: () => void): () => void {
   const watcher: Watcher = {
-    get heard() {
+    get lastSeq() {
       // If the room is not known yet, request no past events.
       return roomOf(room).peek()?.head ?? Number.MAX_SAFE_INTEGER;
     },
-    told(all) {
-      for (const { event } of all) if (event) hear(event);
+    onEvents(all) {
+      for (const { event } of all) if (event) onEvent(event);
     },
     reset,
   };
-  watch(room, watcher.heard, watcher);
+  watch(room, watcher.lastSeq, watcher);
   return () => unwatch(room, watcher);
 }
 
 /**
  * Loads data about a message. Reloads it after events of these kinds that target the message, and after its erasure.
  */
-export function useAbout<Answer>(
+export function useMessageData<Result>(
   room: string,
   seq: string,
   kinds: string[],
-  read: () => Promise<Answer>,
-): Answer | undefined {
-  const [answer, setAnswer] = useState<Answer>();
+  read: () => Promise<Result>,
+): Result | undefined {
+  const [result, setResult] = useState<Result>();
   useEffect(() => {
-    const again = inTurn(async () => setAnswer(await read()));
-    void again();
-    const hear = ({ kind = '', targetSeq, goneSeqs }: EventJson): void => {
-      if ((targetSeq === seq && kinds.includes(kind)) || goneSeqs?.includes(seq)) void again();
+    const reload = coalesced(async () => setResult(await read()));
+    void reload();
+    const onEvent = ({ kind = '', targetSeq, goneSeqs }: EventJson): void => {
+      if ((targetSeq === seq && kinds.includes(kind)) || goneSeqs?.includes(seq)) void reload();
     };
-    return followRoom(room, hear, again);
+    return followRoom(room, onEvent, reload);
   }, [room, seq, roomOf(room).value?.members]);
-  return answer;
+  return result;
 }
 
 /** Returns a message's current version: undefined while loading, and null if it is gone or the user may not see it. */
 export function useMessage(room: string, seq: string): EventJson | null | undefined {
-  return useAbout(room, seq, ['edit', 'redaction'], () =>
+  return useMessageData(room, seq, ['edit', 'redaction'], () =>
     call<ListThreadResponseJson>('MessageService/ListThread', { room, rootSeq: seq, pageSize: 1 }).then(
       ({ events = [] }) => events.find(event => event.seq === seq && event.text) ?? null,
       () => null,

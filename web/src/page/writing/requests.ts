@@ -9,7 +9,7 @@ import type { EventJson } from '../../shared/news.ts';
 import { hasLevel3 } from '../server.ts';
 import { me, rooms, roomsKnown, unacknowledgedChanges } from '../session.ts';
 import { unacknowledgedCount } from './lazy.ts';
-import { followRoom, inTurn, type Listed, readList } from './reading.ts';
+import { coalesced, followRoom, type Listed, readList } from './reading.ts';
 
 const inRoom = signal<Requests>(new Map());
 
@@ -22,28 +22,28 @@ export function requestAt({ event: { room, seq = '' } }: Entry): Acknowledgement
 export function FollowRequests({ room }: { room: string }): null {
   useEffect(() => {
     if (!hasLevel3.value) return;
-    let isWanted = true;
+    let isCurrent = true;
     // Buffers the events that arrive while the list is loading, because the list may not include them.
-    let meanwhile: EventJson[] | undefined;
-    const hear = (event: EventJson): void => {
-      if (meanwhile) meanwhile.push(event);
+    let buffer: EventJson[] | undefined;
+    const onEvent = (event: EventJson): void => {
+      if (buffer) buffer.push(event);
       else inRoom.value = withEvent(inRoom.peek(), event, me.peek());
     };
-    const read = inTurn(async () => {
-      const heard: EventJson[] = [];
-      meanwhile = heard;
+    const read = coalesced(async () => {
+      const buffered: EventJson[] = [];
+      buffer = buffered;
       const { items = [] } = await readList<AcknowledgementRequestJson>('ListAcknowledgementRequests', 'requests', {
         room,
       });
-      if (!isWanted) return;
-      meanwhile = undefined;
-      inRoom.value = new Map(items.map(one => [one.seq ?? '', one]));
-      heard.forEach(hear);
+      if (!isCurrent) return;
+      buffer = undefined;
+      inRoom.value = new Map(items.map(item => [item.seq ?? '', item]));
+      buffered.forEach(onEvent);
     });
     void read();
-    const stop = followRoom(room, hear, read);
+    const stop = followRoom(room, onEvent, read);
     return () => {
-      isWanted = false;
+      isCurrent = false;
       stop();
     };
   }, [room, hasLevel3.value]);
@@ -52,7 +52,7 @@ export function FollowRequests({ room }: { room: string }): null {
 
 export const unacknowledged = signal<Listed<AcknowledgementRequestJson>>({});
 
-export const readUnacknowledged = inTurn(async () => {
+export const readUnacknowledged = coalesced(async () => {
   unacknowledged.value =
     me.peek() && hasLevel3.peek() ? await readList('ListUnacknowledged', 'requests') : { items: [] };
   unacknowledgedCount.value = unacknowledged.peek().items?.length ?? 0;
@@ -70,10 +70,10 @@ effect(() => {
 effect(() => {
   // Deleting or erasing a message cancels its request.
   const stops = (unacknowledged.value.items ?? []).map(({ room = '', seq = '' }) => {
-    const hear = ({ kind, targetSeq, goneSeqs }: EventJson): void => {
+    const onEvent = ({ kind, targetSeq, goneSeqs }: EventJson): void => {
       if ((kind === 'redaction' && targetSeq === seq) || goneSeqs?.includes(seq)) void readUnacknowledged();
     };
-    return followRoom(room, hear, readUnacknowledged);
+    return followRoom(room, onEvent, readUnacknowledged);
   });
   return () => {
     for (const stop of stops) stop();

@@ -1,27 +1,27 @@
 // The steps between Enter and the outbox: run a command, turn typed names into mentions and links, and ask if in doubt.
 
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
-import { commandIn } from '../../model/commands.ts';
-import { type Replacement, replaced, roomLinksIn } from '../../model/typed-names.ts';
+import { parseCommand } from '../../model/commands.ts';
+import { applyReplacements, type Replacement, roomLinksIn } from '../../model/typed-names.ts';
 import { draftOf, putDraft } from '../drafts.ts';
 import { attachedTo } from '../files/attached.ts';
-import { canTalk } from '../server.ts';
+import { hasLevel2 } from '../server.ts';
 import { t } from '../words.ts';
 import { askAboutMentions } from './audience.tsx';
 import { askAboutCommand, runCommand } from './commands.tsx';
 import { showDialog } from './dialogs.tsx';
 import { linkableRooms } from './room-offers.tsx';
-import { type Guess, guessNames, lookUpNames, mentionOf, WhoIsMeant } from './short-names.tsx';
+import { AmbiguousNamesForm, type Guess, guessNames, lookUpNames, mentionOf } from './short-names.tsx';
 
 const SHRUG = '¯\\_(ツ)_/¯';
 
 /** Drafts whose names are being looked up. A second Enter must not send them twice. */
-const waiting = new Set<string>();
+const lookingUp = new Set<string>();
 
 /** Calls `send` once the draft is ready. It is not called for a command, or if the user cancels. */
 export function review(room: string, draft: string, isScheduled: boolean, send: () => void): void {
   const { text, edits } = draftOf(draft);
-  const command = !edits && commandIn(text);
+  const command = !edits && parseCommand(text);
   const sendAsText = (): void => void reviewNames(room, draft, send);
   if (!command) return sendAsText();
   const { name, rest } = command;
@@ -38,11 +38,11 @@ export function review(room: string, draft: string, isScheduled: boolean, send: 
 }
 
 async function reviewNames(room: string, draft: string, send: () => void): Promise<void> {
-  if (waiting.has(draft)) return;
+  if (lookingUp.has(draft)) return;
   let guesses: Guess[] = [];
-  if (canTalk.peek() && draftOf(draft).text.includes('@')) {
-    waiting.add(draft);
-    const others = await lookUpNames(room, draftOf(draft)).finally(() => waiting.delete(draft));
+  if (hasLevel2.peek() && draftOf(draft).text.includes('@')) {
+    lookingUp.add(draft);
+    const others = await lookUpNames(room, draftOf(draft)).finally(() => lookingUp.delete(draft));
     guesses = guessNames(room, draftOf(draft), others);
   }
   const { text, edits } = draftOf(draft);
@@ -50,18 +50,19 @@ async function reviewNames(room: string, draft: string, send: () => void): Promi
     if (text.includes('#')) change(draft, roomLinksIn(draftOf(draft).text, linkableRooms()));
     send();
   };
-  const goOn = (answers?: ReadonlyMap<Guess, PersonJson | undefined>): void => {
+  const proceed = (choices?: ReadonlyMap<Guess, PersonJson | undefined>): void => {
     // Another tab may have changed the draft while the dialog was open.
     if (draftOf(draft).text !== text) return;
-    const mentions = guesses.flatMap(guess => mentionOf(text, guess, guess.certain ?? answers?.get(guess)));
+    const mentions = guesses.flatMap(guess => mentionOf(text, guess, guess.certain ?? choices?.get(guess)));
     change(draft, mentions);
     if (edits || !askAboutMentions(room, draftOf(draft), linkAndSend)) linkAndSend();
   };
-  const doubtful = guesses.filter(({ certain }) => !certain);
-  if (doubtful.length) showDialog(t('audience-title'), <WhoIsMeant room={room} guesses={doubtful} onAnswer={goOn} />);
-  else goOn();
+  const ambiguous = guesses.filter(({ certain }) => !certain);
+  if (ambiguous.length)
+    showDialog(t('audience-title'), <AmbiguousNamesForm room={room} guesses={ambiguous} onChoose={proceed} />);
+  else proceed();
 }
 
 function change(draft: string, changes: Replacement[]): void {
-  if (changes.length) putDraft(draft, { ...draftOf(draft), ...replaced(draftOf(draft), changes) });
+  if (changes.length) putDraft(draft, { ...draftOf(draft), ...applyReplacements(draftOf(draft), changes) });
 }

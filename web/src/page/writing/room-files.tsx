@@ -11,18 +11,18 @@ import { PersonName } from '../ui/avatar.tsx';
 import { Empty } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { ListState } from './dialogs.tsx';
-import { followRoom, inTurn, type Listed } from './reading.ts';
+import { coalesced, followRoom, type Listed } from './reading.ts';
 
 /** The number of messages shown per step. It is small, because each of their pictures is fetched. */
 const STEP = 20;
 /** A page may be empty without being the last. After this many pages, the user must click to continue. */
-const MOST_PAGES = 20;
+const MAX_PAGES = 20;
 const CHANGES = new Set(['redaction', 'file_judged', 'file_released', 'erased', 'expired']);
 
 async function readFiles(room: string, steps: number): Promise<Listed<EventJson> & { hasMore?: boolean }> {
   const items: EventJson[] = [];
   let pageToken = '';
-  for (let pages = 0; pages < steps * MOST_PAGES && items.length < steps * STEP; pages++) {
+  for (let pages = 0; pages < steps * MAX_PAGES && items.length < steps * STEP; pages++) {
     const page = await call<ListFilesResponseJson>('MessageService/ListFiles', { room, pageSize: STEP, pageToken });
     items.push(...(page.events ?? []));
     pageToken = page.nextPageToken ?? '';
@@ -35,7 +35,8 @@ export function RoomFiles({ room }: { room: string }): VNode {
   const [listed, setListed] = useState<Awaited<ReturnType<typeof readFiles>>>({});
   const steps = useRef(1);
   const read = useMemo(
-    () => inTurn(() => readFiles(room, steps.current).then(setListed, error => setListed({ fault: messageOf(error) }))),
+    () =>
+      coalesced(() => readFiles(room, steps.current).then(setListed, error => setListed({ fault: messageOf(error) }))),
     [room],
   );
   useEffect(() => {

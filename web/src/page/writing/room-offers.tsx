@@ -2,28 +2,28 @@
 
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { fold } from '../../model/find.ts';
-import { completes, type Named } from '../../model/mentions.ts';
+import { completes, type MentionTarget } from '../../model/mentions.ts';
 import { isInCode } from '../../model/text.ts';
 import { publicRooms } from '../directory.ts';
-import type { Offer } from '../room/completion.tsx';
+import type { Suggestion } from '../room/completion.tsx';
 import { RoomIcon, roomsByTitle } from '../room/title.tsx';
 import { roomOf } from '../session.ts';
-import { seen } from '../ui/name.ts';
+import { stripBidi } from '../ui/name.ts';
 
-const MOST_OFFERED = 7;
+const MAX_OFFERED = 7;
 /** Matches a partial room name. `# ` starts a heading and `#4` is a number, so neither matches. */
-const BEGUN = /(?<![^\s(])#(?!\s|\d+$)([^#\n]{0,80})$/;
+const PARTIAL_NAME = /(?<![^\s(])#(?!\s|\d+$)([^#\n]{0,80})$/;
 
 let knownPublic: RoomJson[] = [];
 
 /** Returns the user's own rooms, followed by the public rooms loaded so far. */
-export function linkableRooms(): Named[] {
+export function linkableRooms(): MentionTarget[] {
   const all = [...roomsByTitle.peek(), ...knownPublic.filter(({ id = '' }) => !roomOf(id).peek())];
-  return all.flatMap(({ id = '', name, archived }) => (name && !archived ? { id, name: seen(name) } : []));
+  return all.flatMap(({ id = '', name, archived }) => (name && !archived ? { id, name: stripBidi(name) } : []));
 }
 
 /** `onMore` is called when more rooms have been loaded. */
-export function roomOffers(before: string, onMore: () => void): Offer[] {
+export function roomSuggestions(before: string, onMore: () => void): Suggestion[] {
   if (!before.includes('#')) return [];
   publicRooms().then(
     found => {
@@ -33,16 +33,16 @@ export function roomOffers(before: string, onMore: () => void): Offer[] {
     },
     () => undefined,
   );
-  const [, typed] = BEGUN.exec(before) ?? [];
+  const [, typed] = PARTIAL_NAME.exec(before) ?? [];
   if (typed === undefined || isInCode(before)) return [];
   const all = linkableRooms();
   // The name is complete, so close the list and let Enter send the message.
   if (all.some(({ name }) => name.toLowerCase() === typed.trim().toLowerCase())) return [];
-  const begins = ({ name }: Named): number => Number(fold(name).startsWith(fold(typed)));
+  const begins = ({ name }: MentionTarget): number => Number(fold(name).startsWith(fold(typed)));
   return all
     .filter(({ name }) => completes(name, typed))
     .sort((a, b) => begins(b) - begins(a))
-    .slice(0, MOST_OFFERED)
+    .slice(0, MAX_OFFERED)
     .map(({ id, name }) => ({
       key: id,
       text: `#${name}`,

@@ -7,12 +7,12 @@ import { csvOf } from '../../model/csv.ts';
 import { matches } from '../../model/find.ts';
 import { isWritable } from '../room/actions.ts';
 import { messageOf } from '../room/open-room.ts';
-import { meet, personOf, request } from '../session.ts';
+import { loadPeople, personOf, request } from '../session.ts';
 import { byName, nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { ListState, PeopleList } from './dialogs.tsx';
 import { roomNameOf } from './places.ts';
-import { readList, useAbout } from './reading.ts';
+import { readList, useMessageData } from './reading.ts';
 import { fieldValueOf, whenOf } from './times.ts';
 
 const FILTERS = ['ack-all', 'ack-missing', 'ack-confirmed'];
@@ -20,17 +20,17 @@ const FILTERS = ['ack-all', 'ack-missing', 'ack-confirmed'];
 const PAGE = 1000;
 
 export function Roster({ room, seq, isOwn }: { room: string; seq: string; isOwn: boolean }): VNode {
-  const [words, setWords] = useState('');
+  const [query, setQuery] = useState('');
   const [filter, setFilter] = useState('ack-all');
   const [outcome, setOutcome] = useState<{ isBusy?: true; isReminded?: true; fault?: string }>({});
   const read = () => readList<AcknowledgementJson>('ListAcknowledgements', 'people', { room, seq });
-  const listed = useAbout(room, seq, ['acknowledged'], read) ?? {};
+  const listed = useMessageData(room, seq, ['acknowledged'], read) ?? {};
   const all = listed.items;
   if (!all) return <ListState of={listed} />;
 
   const missing = all.filter(({ time }) => !time);
   const sections = Object.entries({ 'ack-missing': missing, 'ack-confirmed': all.filter(({ time }) => time) })
-    .map(([title, people]) => ({ title, people: people.filter(one => fits(one, words)) }))
+    .map(([title, people]) => ({ title, people: people.filter(item => matchesPerson(item, query)) }))
     .filter(({ title, people }) => people.length && (filter === 'ack-all' || filter === title));
   const fail = (error: unknown): void => setOutcome({ fault: messageOf(error) });
   const remind = (): void => {
@@ -44,7 +44,7 @@ export function Roster({ room, seq, isOwn }: { room: string; seq: string; isOwn:
         {outcome.isReminded && t('ack-reminded')}
       </p>
       <div class="beside">
-        {isOwn && missing.some(one => !departureOf(one)) && isWritable(room) && (
+        {isOwn && missing.some(item => !departureOf(item)) && isWritable(room) && (
           <button type="button" class="button" disabled={outcome.isBusy} onClick={remind}>
             {t('ack-remind')}
           </button>
@@ -66,7 +66,7 @@ export function Roster({ room, seq, isOwn }: { room: string; seq: string; isOwn:
         type="search"
         aria-label={t('ack-find')}
         placeholder={t('ack-find')}
-        onInput={event => setWords(event.currentTarget.value)}
+        onInput={event => setQuery(event.currentTarget.value)}
       />
       <div class="roster" tabIndex={0}>
         {sections.map(({ title, people }) => (
@@ -74,7 +74,7 @@ export function Roster({ room, seq, isOwn }: { room: string; seq: string; isOwn:
             <h3>
               {t(title)} · {people.length}
             </h3>
-            <PeopleList people={people.map(one => ({ id: one.person ?? '', note: noteOf(one) }))} />
+            <PeopleList people={people.map(item => ({ id: item.person ?? '', note: noteOf(item) }))} />
           </section>
         ))}
         {!sections.length && <p class="quiet">{t('nothing-found')}</p>}
@@ -89,17 +89,18 @@ function departureOf({ left, deactivated }: AcknowledgementJson): string {
   return deactivated ? t('ack-deactivated') : '';
 }
 
-function noteOf(one: AcknowledgementJson): string {
-  return one.time ? whenOf(one.time) : departureOf(one);
+function noteOf(item: AcknowledgementJson): string {
+  return item.time ? whenOf(item.time) : departureOf(item);
 }
 
-function fits({ person: id = '' }: AcknowledgementJson, words: string): boolean {
+function matchesPerson({ person: id = '' }: AcknowledgementJson, query: string): boolean {
   const person = personOf(id).value;
-  return matches([nameOf(person), person?.office, person?.department].join(' '), words);
+  return matches([nameOf(person), person?.office, person?.department].join(' '), query);
 }
 
 async function saveRoster(room: string, seq: string, all: AcknowledgementJson[]): Promise<void> {
-  for (let at = 0; at < all.length; at += PAGE) await meet(all.slice(at, at + PAGE).map(({ person = '' }) => person));
+  for (let at = 0; at < all.length; at += PAGE)
+    await loadPeople(all.slice(at, at + PAGE).map(({ person = '' }) => person));
   const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   const head = [
     t('profile-name'),
@@ -110,16 +111,16 @@ async function saveRoster(room: string, seq: string, all: AcknowledgementJson[])
     t('ack-time', { zone }),
   ];
   const rows = all
-    .map(one => ({ ...personOf(one.person ?? '').peek(), time: one.time, departure: departureOf(one) }))
+    .map(item => ({ ...personOf(item.person ?? '').peek(), time: item.time, departure: departureOf(item) }))
     .sort(byName)
-    .map(one => {
-      const { email = '', office = '', department = '', time = '' } = one;
+    .map(item => {
+      const { email = '', office = '', department = '', time = '' } = item;
       return [
-        nameOf(one),
+        nameOf(item),
         email,
         office,
         department,
-        one.departure ? `${t('no')} (${one.departure})` : t(time ? 'yes' : 'no'),
+        item.departure ? `${t('no')} (${item.departure})` : t(time ? 'yes' : 'no'),
         time && fieldValueOf(time).replace('T', ' '),
       ];
     });

@@ -3,19 +3,19 @@ import { computed, effect, signal } from '@preact/signals';
 import type { ScheduledMessageJson } from '../../gen/hansard/v1/schedule_pb.ts';
 import { confirmationId } from '../../model/offices.ts';
 import { HELD } from '../../session/fault.ts';
-import { drawId } from '../../shared/id.ts';
+import { generateId } from '../../shared/id.ts';
 import type { Unsent } from '../../shared/news.ts';
 import { addToDraft, endDraft } from '../drafts.ts';
-import { tell } from '../room/actions.ts';
-import { chosenIn } from '../room/members.ts';
+import { showError } from '../room/actions.ts';
+import { pickedIn } from '../room/members.ts';
 import { SCHEDULE, SEND } from '../room/saying.ts';
 import { hasLevel3 } from '../server.ts';
 import { erased, isErased, me, request, scheduledChanges, send, unsent } from '../session.ts';
-import { say } from '../ui/toast.tsx';
+import { showToast } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { refusedCount } from './lazy.ts';
 import { placeOf } from './places.ts';
-import { inTurn, type Listed, readList } from './reading.ts';
+import { coalesced, type Listed, readList } from './reading.ts';
 
 /** Sorted by send time, earliest first. */
 export const scheduled = signal<Listed<ScheduledMessageJson>>({});
@@ -23,7 +23,7 @@ export const scheduled = signal<Listed<ScheduledMessageJson>>({});
 /** A message that is held for review does not count as refused, because it may still be sent. */
 export const isRefused = ({ refusal }: ScheduledMessageJson): boolean => Boolean(refusal) && refusal !== HELD;
 
-export const readScheduled = inTurn(async () => {
+export const readScheduled = coalesced(async () => {
   const listed =
     me.peek() && hasLevel3.peek() ? await readList<ScheduledMessageJson>('ListScheduled', 'messages') : { items: [] };
   const { items = [] } = listed;
@@ -34,10 +34,10 @@ export const readScheduled = inTurn(async () => {
 
 /** The outbox entries that schedule a message or replace a scheduled message. */
 export const scheduling = computed(() => unsent.value.filter(({ body }) => body.sendAt || body.cancels));
-const underWay = computed(() => scheduling.value.filter(({ refused }) => !refused).length);
+const inFlight = computed(() => scheduling.value.filter(({ refused }) => !refused).length);
 
 effect(() => {
-  for (const cause of [me, hasLevel3, scheduledChanges, underWay]) cause.value;
+  for (const cause of [me, hasLevel3, scheduledChanges, inFlight]) cause.value;
   void readScheduled();
 });
 
@@ -47,7 +47,9 @@ effect(() => {
 
 /** Whether the outbox holds a replacement for this scheduled message. */
 export const isBeingReplaced = ({ room, seq }: ScheduledMessageJson): boolean =>
-  scheduling.value.some(one => !one.refused && one.room === room && (one.body.cancels as { seq: string })?.seq === seq);
+  scheduling.value.some(
+    item => !item.refused && item.room === room && (item.body.cancels as { seq: string })?.seq === seq,
+  );
 
 /**
  * Cancels a scheduled message and resends it with changes: at `sendAt` if set, otherwise now. Deletes the draft
@@ -59,8 +61,8 @@ export async function replaceScheduled(
   place = '',
 ): Promise<void> {
   const { text = '', threadSeq, mentions, mentionAll, mentionGroups } = event;
-  const said = changes.text ? {} : { text, mentions, mentionAll, mentionGroups };
-  const body = { ...said, ...(threadSeq && { threadSeq }), ...changes, cancels: { requestId: drawId(), seq } };
+  const original = changes.text ? {} : { text, mentions, mentionAll, mentionGroups };
+  const body = { ...original, ...(threadSeq && { threadSeq }), ...changes, cancels: { requestId: generateId(), seq } };
   endDraft(place);
   await send(room, changes.sendAt ? SCHEDULE : SEND, body, { place });
 }
@@ -70,11 +72,11 @@ export async function cancelScheduled({ room, seq, event, refusal }: ScheduledMe
   try {
     await request('MessageService/CancelScheduled', { room, seq });
     if (event?.text && refusal !== HELD) {
-      addToDraft(placeOf(room, event.threadSeq), { text: event.text, chosen: chosenIn(event.text, event) });
-      say(t('later-cancelled'));
+      addToDraft(placeOf(room, event.threadSeq), { text: event.text, chosen: pickedIn(event.text, event) });
+      showToast(t('later-cancelled'));
     }
   } catch (error) {
-    tell(error);
+    showError(error);
   }
   await readScheduled();
 }
@@ -84,9 +86,9 @@ export async function confirmScheduled(held: ScheduledMessageJson): Promise<void
   const { room, seq = '0', sendAt, event: { text, threadSeq, mentions, mentionAll, mentionGroups } = {} } = held;
   // The author answered any content rule's question when they scheduled it.
   const message = { room, sendAt, text, threadSeq, mentions, mentionAll, mentionGroups, confirmed: true };
-  await request(SCHEDULE, { ...message, requestId: confirmationId(seq) }).then(() => discardScheduled(held), tell);
+  await request(SCHEDULE, { ...message, requestId: confirmationId(seq) }).then(() => discardScheduled(held), showError);
 }
 
 export async function discardScheduled({ room, seq }: ScheduledMessageJson): Promise<void> {
-  await request('MessageService/CancelScheduled', { room, seq }).catch(tell);
+  await request('MessageService/CancelScheduled', { room, seq }).catch(showError);
 }

@@ -4,8 +4,8 @@ import { CornerDownRight, MessageSquareReply, X } from 'lucide';
 import type { VNode } from 'preact';
 import { plainText } from '../../model/text.ts';
 import type { Entry } from '../../model/timeline.ts';
-import { isTalk } from '../../shared/news.ts';
-import { drafted, draftOf, putDraft, refilled } from '../drafts.ts';
+import { isDm } from '../../shared/news.ts';
+import { drafted, draftOf, externalChanges, putDraft } from '../drafts.ts';
 import { panel } from '../panel/open.ts';
 import { mayPostIn, showThread } from '../room/actions.ts';
 import { type OpenRoom, openedRoom } from '../room/open-room.ts';
@@ -16,8 +16,8 @@ import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 import { useMessage } from './reading.ts';
 
-const LONGEST = 120;
-const MOST_THREADS = 2;
+const MAX_PREVIEW_LENGTH = 120;
+const MAX_THREADS = 2;
 
 interface ThreadProps {
   room: string;
@@ -30,13 +30,13 @@ function FirstWords({ room, threadSeq, prefix }: ThreadProps & { prefix?: string
   if (!first) return <span>{t('in-thread')}</span>;
   return (
     <span>
-      {prefix} <PersonName id={first.sender ?? ''} />: {plainText(first.text ?? '').slice(0, LONGEST)}
+      {prefix} <PersonName id={first.sender ?? ''} />: {plainText(first.text ?? '').slice(0, MAX_PREVIEW_LENGTH)}
     </span>
   );
 }
 
 /** The link to the thread, above a reply that is shown in the room. */
-export function Answers(thread: ThreadProps): VNode {
+export function ThreadLink(thread: ThreadProps): VNode {
   return (
     <button
       type="button"
@@ -62,7 +62,7 @@ export function InReplyTo(thread: ThreadProps): VNode {
 export function AlsoToRoom({ open: { id, writingPlace: place } }: { open: OpenRoom }): VNode | null {
   const room = roomOf(id).value;
   if (!room || !mayPostIn(id)) return null;
-  refilled.value;
+  externalChanges.value;
   return (
     <label class="also-to-room">
       <input
@@ -70,29 +70,29 @@ export function AlsoToRoom({ open: { id, writingPlace: place } }: { open: OpenRo
         checked={drafted.value.has(place) && Boolean(draftOf(place).alsoToRoom)}
         onChange={({ currentTarget }) => putDraft(place, { ...draftOf(place), alsoToRoom: currentTarget.checked })}
       />
-      {t(isTalk(room) ? 'also-to-talk' : 'also-to-room')}
+      {t(isDm(room) ? 'also-to-talk' : 'also-to-room')}
     </label>
   );
 }
 
-const isBeside = (root: number): boolean => panel.value?.kind === 'thread' && panel.value.seq === root;
+const isOpenInPanel = (root: number): boolean => panel.value?.kind === 'thread' && panel.value.seq === root;
 
 export function NewReplyCount({ entry }: { entry: Entry }): VNode | null {
   const replies = openedRoom(entry.event.room)?.newReplies.value.get(entry.seq)?.length;
-  return replies && !isBeside(entry.seq) ? <span class="new-replies">{t('replies-new', { replies })}</span> : null;
+  return replies && !isOpenInPanel(entry.seq) ? <span class="new-replies">{t('replies-new', { replies })}</span> : null;
 }
 
 /** Lists followed threads with new replies, because their root messages may be scrolled out of view. */
 export function NewReplies({ open }: { open: OpenRoom }): VNode {
   const threads = [...open.newReplies.value].filter(([root, replies]) => {
-    if (isBeside(root)) return false;
+    if (isOpenInPanel(root)) return false;
     if (hasLevel3.value) return replies.some(({ seq }) => roomOf(open.id).value?.replies?.includes(seq));
     const first = open.find(root);
     return first?.event.sender === me.value || first?.thread?.people.includes(me.value);
   });
   return (
     <div role="status">
-      {threads.slice(-MOST_THREADS).map(([root, replies]) => {
+      {threads.slice(-MAX_THREADS).map(([root, replies]) => {
         const last = replies.at(-1) as Entry;
         return (
           <p key={root} class="field-note">
@@ -106,7 +106,7 @@ export function NewReplies({ open }: { open: OpenRoom }): VNode {
               class="icon-button"
               aria-label={t('thread-dismiss')}
               title={t('thread-dismiss')}
-              onClick={() => open.sawThread(root, last.seq)}
+              onClick={() => open.markThreadSeen(root, last.seq)}
             >
               <Icon of={X} size={14} />
             </button>

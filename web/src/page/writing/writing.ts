@@ -1,13 +1,13 @@
 // The entry point of the writing tools' chunk, which lazy.ts loads.
 import '../../styles/writing.css';
 import './background-sync.ts';
-import { learnWords } from '../words.ts';
+import { loadTranslations } from '../words.ts';
 
 export { AboveField } from './above-field.tsx';
 export { Unacknowledged } from './acknowledge.tsx';
 export { Arrivals } from './arrivals.tsx';
 export { Coloured, CopyCode } from './code.tsx';
-export { commandOffers } from './commands.tsx';
+export { commandSuggestions } from './commands.tsx';
 export { DraftsPage } from './drafts-page.tsx';
 export { Fold, mayFold } from './fold.tsx';
 export { FollowBar } from './follow.tsx';
@@ -19,7 +19,7 @@ export { ReactorsTip, showReactors } from './reactors.tsx';
 export { FollowRequests, requestAt } from './requests.ts';
 export { review } from './review.tsx';
 export { RoomFiles } from './room-files.tsx';
-export { roomOffers } from './room-offers.tsx';
-export { AlsoToRoom, Answers, InReplyTo, NewReplies, NewReplyCount } from './threads.tsx';
+export { roomSuggestions } from './room-offers.tsx';
+export { AlsoToRoom, InReplyTo, NewReplies, NewReplyCount, ThreadLink } from './threads.tsx';
 
-await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
