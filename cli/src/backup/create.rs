@@ -1,9 +1,9 @@
-//! Takes a backup while the cluster works.
+//! Takes a backup of a running cluster.
 //!
-//! A full backup copies each shard's rows from some replica, and the log that follows them, up to a cut: a moment at
-//! which all shards stood still. The log is copied while the rows are still arriving, since nodes may purge it before
-//! the rows are done. An increment copies only the log up to another cut. Each backup lists what was erased since the
-//! one before.
+//! A full backup copies each shard's rows from any replica, and then its Raft log up to the backup point: a moment at
+//! which all shards were briefly paused (`Cut`). The log is copied while the rows are still arriving, since nodes may
+//! purge it before the rows are done. An incremental backup copies only the log up to a later backup point. Each backup
+//! lists the content erased since the previous backup.
 
 use std::time::Duration;
 
@@ -24,16 +24,16 @@ use super::repository::Repository;
 use super::{erasures, keys};
 use crate::exit::Failure;
 
-/// How many shards' rows are copied at a time, so that waiting for one does not hold up the others.
+/// The number of shards whose rows are copied concurrently, so that a slow shard does not delay the others.
 const AT_ONCE: usize = 4;
 
-/// How many shards' logs are copied at a time.
+/// The number of shards whose logs are copied concurrently.
 const LOGS_AT_ONCE: usize = 4;
 
-/// How often logs are followed while rows come.
+/// The interval at which new log entries are fetched while rows are being copied.
 const FOLLOWING: Duration = Duration::from_secs(5);
 
-/// How often a shard's rows are begun anew, elsewhere, before it fails.
+/// The maximum number of attempts to copy a shard's rows, from different replicas.
 const TRIES: usize = 5;
 
 /// Takes backups of one cluster into one repository.
@@ -41,7 +41,7 @@ pub(super) struct BackupJob<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
     pub(super) pace: Throttle,
-    /// After so long the next backup is a full one.
+    /// The age of a chain after which the next backup is a full backup.
     pub(super) full_every: Duration,
 }
 
@@ -53,13 +53,13 @@ struct BackupRun<'a> {
     key: Option<BackupKey>,
 }
 
-/// From where a new backup must list erasures: up to there, earlier backups have listed them.
+/// The point from which a new backup must list erasures. Earlier backups list those before it.
 enum ErasureBaseline<'a> {
     /// The repository has no backups.
     Nothing,
-    /// The newest backup has listed them up to its cut.
+    /// The newest backup lists the erasures up to its backup point.
     Until(&'a Manifest),
-    /// The newest can't be read.
+    /// The newest backup is unreadable, or predates a forced failover.
     Unknown,
 }
 
@@ -67,7 +67,7 @@ enum ErasureBaseline<'a> {
 struct ShardCopy {
     shard: ShardId,
     rows: Vec<Part>,
-    /// The newest entry that is there.
+    /// The index of the last Raft log entry copied.
     index: u64,
     log: PackWriter,
 }
@@ -75,15 +75,17 @@ struct ShardCopy {
 const RESCUED: &str = "a shard was failed over during this backup; run the backup again";
 
 impl BackupJob<'_> {
-    /// Takes an increment on the newest backup, or a full one if that is asked for, due, or the only way. `last` is the
-    /// newest backup if it is known to be intact; otherwise the store is searched, which is slow where there are many.
+    /// Takes an incremental backup, or a full backup if one is requested, is due, or is the only option.
+    ///
+    /// `last` is the newest backup, if it is known to be intact. Without it the store is searched, which is slow if
+    /// there are many backups.
     pub(super) async fn take(&self, full: bool, last: Option<Manifest>) -> Result<Manifest> {
         let cluster = self.record.cluster().await?;
         let is_whole = last.is_some();
         let newest = match last {
             Some(last) => Some(last),
             None => match self.repository.newest().await {
-                // A damaged one is no reason to take none.
+                // A damaged backup must not prevent the next backup.
                 Err(error) if !error.is::<ObjectsError>() => {
                     tracing::warn!(error = format!("{error:#}"), "falling back to a full backup");
                     return self.start(None).await?.full(cluster, &ErasureBaseline::Unknown, None).await;
@@ -113,7 +115,7 @@ impl BackupJob<'_> {
             return run.full(cluster, &baseline, Some(&newest)).await;
         }
         if !is_whole {
-            // An increment on a chain with a hole could not be restored.
+            // An incremental backup could not be restored if its chain has a missing object.
             let lost = match self.repository.first_missing_object(&newest).await {
                 Err(error) if !error.is::<ObjectsError>() => Some(format!("{error:#}")),
                 lost => lost?,
@@ -129,7 +131,8 @@ impl BackupJob<'_> {
         }
         let cut = self.record.cut().await?;
         let first = self.repository.read(&newest.chain, &newest.chain).await;
-        // By the nodes' clocks. If they were ahead when the chain began, it ends now.
+        // The chain's age is measured by the nodes' clocks. If they were ahead when the chain began, the age is
+        // negative and a new chain starts.
         let age_us = first.ok().and_then(|first| u64::try_from(cut.at_us - first.until_us).ok());
         if age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every) {
             return run.full(cluster, &baseline, Some(&newest)).await;
@@ -143,9 +146,9 @@ impl BackupJob<'_> {
         }
     }
 
-    /// Deletes backups that were kept for so long; how many.
+    /// Deletes backups older than `keep`, and returns their number.
     pub(super) async fn prune(&self, keep: Duration, newest: &Manifest) -> Result<usize> {
-        // Nodes of earlier releases say what time it is by a backup alone.
+        // Nodes of earlier releases do not report the trusted cluster time, so use the newest backup's time.
         let surely_us = self.record.surely_us().await?.unwrap_or(newest.until_us);
         self.repository.prune(keep, surely_us).await
     }
@@ -165,13 +168,13 @@ impl BackupRun<'_> {
         PackWriter::new(&self.repository.objects, name, self.key.clone())
     }
 
-    /// Whether a backup may have entries that a rescue has given up since. No log goes on from those.
+    /// Whether `backup` may contain entries that a later forced failover discarded. Such a backup cannot be continued.
     async fn is_before_rescue(&self, backup: &Manifest) -> Result<bool> {
         let is_before = |(shard, term): (&ShardId, &u64)| backup.shard(*shard).is_ok_and(|copy| copy.term < *term);
         Ok(self.record.rescued().await?.iter().any(is_before))
     }
 
-    /// The log since a backup, up to a cut.
+    /// Takes an incremental backup: the log from `previous` up to the backup point.
     async fn increment(&self, before: &Manifest, cut: &Cut) -> Result<Manifest> {
         if self.is_before_rescue(before).await? {
             bail!(RESCUED);
@@ -198,7 +201,7 @@ impl BackupRun<'_> {
         Ok(manifest)
     }
 
-    /// The rows of all shards, with their logs until a moment ago.
+    /// Copies the rows of all shards, and their logs up to now.
     async fn all_rows(&self, id: &str) -> Result<Vec<ShardCopy>> {
         let shards = self.record.shards().await?;
         let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<ShardCopy>::new()), watch::channel(false));
@@ -231,8 +234,8 @@ impl BackupRun<'_> {
         Ok(copied)
     }
 
-    /// Takes a full backup. The previous chain gets an increment to the same cut, so that no moment between is left
-    /// out.
+    /// Takes a full backup. Also extends the previous chain to the same backup point, so that point-in-time restore has
+    /// no gap.
     async fn full(
         &self,
         cluster: String,
@@ -282,7 +285,8 @@ impl BackupRun<'_> {
         )
     }
 
-    /// Copies a shard's rows, and the log that has followed them until then. `anew`: how often they were copied before, in vain.
+    /// Copies a shard's rows, and the log entries written meanwhile. `restarts` is the number of earlier copies that
+    /// had to be discarded.
     async fn rows(&self, id: &str, shard: ShardId, anew: usize) -> Result<ShardCopy> {
         let mut tries = 0;
         loop {
@@ -347,7 +351,7 @@ impl BackupRun<'_> {
         }
     }
 
-    /// Adds a shard's log up to an entry; 0: up to the newest.
+    /// Copies a shard's log up to index `to`, or up to the newest entry if `to` is 0.
     async fn follow(&self, copying: &mut ShardCopy, to: u64) -> Result<()> {
         if to != 0 && to <= copying.index {
             return Ok(());
@@ -386,10 +390,10 @@ impl BackupRun<'_> {
         Ok((shard.to_string(), Shard { term, index: stand.index, size, root, gone, unsaid, faces, rows, log }))
     }
 
-    /// The size of the record up to which earlier backups have listed erasures; `now` is its current size.
+    /// Returns the audit log size up to which earlier backups list erasures.
     async fn baseline_size(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, now: u64) -> Result<u64> {
         Ok(match baseline {
-            // Backups in another repository may have listed some: from before a restore, or before the backups moved.
+            // Backups in another repository may list erasures, if the cluster was restored or the backups were moved.
             ErasureBaseline::Nothing => {
                 let cursors = self.record.cursors().await?.into_iter();
                 let reached = cursors.filter(|cursor| cursor.shard == shard && takes_backups(&cursor.worker));

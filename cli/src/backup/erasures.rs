@@ -1,5 +1,5 @@
-//! Each backup lists what was erased or has expired since the one before, so that a restore to an earlier moment does
-//! not bring erased contents back.
+//! Each backup lists the content that was erased or has expired since the previous backup, so that restoring to an
+//! earlier time does not bring erased content back.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,38 +18,38 @@ use serde::{Deserialize, Serialize};
 use super::manifest::{Manifest, Shard, format_time};
 use super::repository::{Repository, begun_s};
 
-/// Manifests that are read at a time: there may be one for each minute of a month.
+/// The number of manifests read concurrently. There may be one for each minute of a month.
 const AT_ONCE: usize = 32;
 
-/// No backup takes longer, from its name to the moment that it is of.
+/// An upper bound on the time from a backup's start, which is in its id, to its backup point.
 const LONGEST: Duration = Duration::from_secs(7 * 86_400);
 
-/// Messages of one room whose contents one entry has erased or expired.
+/// Messages of one room that were erased or expired by a single audit log entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Gone")] // What errors about a damaged file call it.
+#[serde(expecting = "struct Gone")] // The name used in error messages about a damaged manifest.
 pub(super) struct ErasedMessages {
-    /// The room.
     pub(super) room: String,
-    /// Of these entries, as `3,7-12`.
+    /// The seqs of the messages, such as `3,7-12`.
     pub(super) seqs: String,
-    /// The legal ground; none if their time was over.
+    /// The legal ground, or `None` if the messages expired.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) ground: Option<String>,
 }
 
-/// Texts that were held for review and never released, and that one entry has erased. Also other entries outside rooms.
+/// Texts that were held for review, never released, and erased by a single audit log entry. Also used for other entries
+/// outside rooms.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Unsaid")] // What errors about a damaged file call it.
+#[serde(expecting = "struct Unsaid")] // The name used in error messages about a damaged manifest.
 pub(super) struct ErasedHeldTexts {
-    /// Their numbers in the shard's review queue, each with the hash of its leaf in the record: a restored cluster gives some numbers once
-    /// more, to other texts.
+    /// Maps each text's number in the shard's review queue to its leaf hash. The hash is needed because a restored
+    /// cluster reuses some numbers for other texts.
     pub(super) items: BTreeMap<u64, String>,
-    /// The legal ground; none if their time was over.
+    /// The legal ground, or `None` if the texts expired.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) ground: Option<String>,
 }
 
-/// Finds the erasures and expiries between two sizes of a shard's record.
+/// Finds the erasures and expiries among entries `from..to` of a shard's audit log.
 pub(super) async fn between(
     record: &Record,
     shard: ShardId,
@@ -92,7 +92,8 @@ pub(super) async fn between(
     Ok((gone, unsaid))
 }
 
-/// The people whose pictures were erased between two sizes of a shard's record, each with the legal ground.
+/// Returns the users whose avatars were erased in entries `from..to` of a shard's audit log, each with the legal
+/// ground.
 pub(super) async fn faces_between(
     record: &Record,
     shard: ShardId,
@@ -119,7 +120,7 @@ pub(super) async fn faces_between(
     Ok(faces)
 }
 
-/// The hashes of these leaves of a shard's record.
+/// Fetches the leaf hashes of the entries listed in `items`, such as `3,7-12`.
 async fn leaves(record: &Record, shard: ShardId, items: &str) -> Result<BTreeMap<u64, String>> {
     let items = content::seqs(items).unwrap_or_default();
     let runs: Vec<Run> = items.iter().map(|item| Run { height: 0, first: *item, count: 1 }).collect();
@@ -127,10 +128,11 @@ async fn leaves(record: &Record, shard: ShardId, items: &str) -> Result<BTreeMap
     Ok(items.into_iter().zip(hashes.iter().map(|hash| HEXLOWER.encode(hash))).collect())
 }
 
-/// Collects all that a repository's backups list as erased on legal grounds after a moment. Expired contents are not
-/// included: they may have expired by a wrong clock or rule, and expire again by the valid ones. An unreadable manifest
-/// is skipped with a note. `restored` is the backup that leads to that moment; one whose logs have come further counts
-/// as later, whatever the clocks said.
+/// Collects the erasures on legal grounds that a repository's backups list after `moment_us`.
+///
+/// Expiries are not included: they may be due to a wrong clock or rule, and valid ones happen again after the restore.
+/// An unreadable manifest is skipped with a note. `restored` is the backup being restored. A backup whose logs are
+/// further advanced counts as later, regardless of its timestamp.
 pub(super) async fn since(
     repository: &Repository,
     restored: &Manifest,
@@ -173,7 +175,7 @@ pub(super) async fn since(
     Ok(found)
 }
 
-/// What a manifest says of erasures in a shard; none if it makes no sense.
+/// Parses the erasures that a manifest lists for a shard. Returns `None` if the list is malformed.
 fn gone_of(shard: &str, told: Shard) -> Option<Vec<rebuild::Erasure>> {
     let shard: ShardId = shard.parse().ok()?;
     let gone = told.gone.into_iter().filter_map(|ErasedMessages { room, seqs, ground }| Some((room, seqs, ground?)));

@@ -25,7 +25,7 @@ fn choose(offered: Vec<BackupKey>, previous: Option<&str>) -> Result<Option<Back
     Ok(offered.into_iter().max_by_key(|key| Some(key.cluster_key().to_string().as_str()) == previous))
 }
 
-/// Fails if a backup needs a cluster key that `ring` lacks.
+/// Fails if the backup needs a cluster key that is not in `ring`.
 pub(super) fn require(backup: &Manifest, ring: Option<&Keyring>) -> Result<()> {
     match &backup.cluster_key {
         Some(id) if !ring.is_some_and(|ring| ring.has(id)) => bail!(

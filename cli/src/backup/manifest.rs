@@ -1,8 +1,8 @@
-//! What a backup holds, as JSON: `CHAIN/ID/manifest.json`. It is written last, so a backup is there when its manifest
-//! is.
+//! The JSON file that describes a backup: `CHAIN/ID/manifest.json`. It is written last, so a backup is complete once
+//! its manifest exists.
 //!
-//! A chain begins with a full backup, whose id it has. What follows it has the log alone: each goes on where the one
-//! before stopped.
+//! A chain begins with a full backup, and has that backup's id. The incremental backups that follow contain only Raft
+//! log entries, each starting where the previous backup ended.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +16,14 @@ use super::pack::Part;
 
 const VERSION: u32 = 1;
 
-/// Describes one backup: its place in a chain, its cut, and the objects of each shard.
+/// Describes one backup: its position in a chain, its backup point, and the objects of each shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Manifest {
     pub(super) version: u32,
     pub(super) id: String,
-    /// The full backup that it goes back to.
+    /// The id of the full backup that begins the chain.
     pub(super) chain: String,
-    /// The backup that it goes on from; none if it is full.
+    /// The id of the previous backup in the chain, or `None` for a full backup.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) after: Option<String>,
     pub(super) cluster: String,
@@ -32,35 +32,35 @@ pub(super) struct Manifest {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) cluster_key: Option<String>,
     pub(super) level: u64,
-    /// All that was acknowledged until then is there, for people to read,
+    /// The backup point in RFC 3339 format. The backup contains every change acknowledged up to this time.
     pub(super) until: String,
-    /// and in microseconds UTC.
+    /// The backup point in microseconds UTC.
     pub(super) until_us: i64,
     pub(super) shards: BTreeMap<String, Shard>,
 }
 
-/// A shard at that moment.
+/// A shard's state at the backup point.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Shard {
-    /// The newest entry of its log.
+    /// The term and index of the last Raft log entry.
     pub(super) term: u64,
     pub(super) index: u64,
-    /// Entries of its record, and the root over them, by which a restore is compared.
+    /// The size and Merkle root of the audit log, against which a restore is verified.
     pub(super) size: u64,
     pub(super) root: String,
-    /// What was erased, or went as its time was over, since the backup before: earlier ones still have it.
+    /// The messages erased or expired since the previous backup. Earlier backups still contain them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) gone: Vec<ErasedMessages>,
-    /// The same of texts that were held and never said.
+    /// The unreleased held texts that were erased or expired since the previous backup.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) unsaid: Vec<ErasedHeldTexts>,
-    /// The people whose pictures were erased, each with the legal ground.
+    /// The users whose avatars were erased, each with the legal ground.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) faces: BTreeMap<String, String>,
-    /// Its rows, in a full backup; they stand somewhere below the log that follows.
+    /// The objects with the shard's rows, in a full backup only. The rows must be brought up to date with `log`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) rows: Vec<Part>,
-    /// The log since.
+    /// The objects with the Raft log entries written since the rows or the previous backup.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) log: Vec<Part>,
 }
@@ -68,7 +68,7 @@ pub(super) struct Shard {
 impl Manifest {
     pub(super) const NAME: &'static str = "manifest.json";
 
-    /// A manifest without shards for a cut; `place` is the chain and the backup's id.
+    /// Creates a manifest without shards. `place` is the chain's id and the backup's id.
     pub(super) fn new(place: (&str, &str), after: Option<String>, cluster: String, cut: &hansard_record::Cut) -> Self {
         Self {
             version: VERSION,
@@ -115,41 +115,39 @@ impl Manifest {
         Ok(manifest)
     }
 
-    /// A shard of it.
     pub(super) fn shard(&self, shard: ShardId) -> Result<&Shard> {
         self.shards
             .get(&shard.to_string())
             .with_context(|| format!("backup {} does not contain shard {shard}", self.id))
     }
 
-    /// Its objects.
+    /// Returns the objects of all shards.
     pub(super) fn parts(&self) -> impl Iterator<Item = &Part> {
         self.shards.values().flat_map(|shard| shard.rows.iter().chain(&shard.log))
     }
 
-    /// Bytes of its objects: what a restore takes of a disk is about as much.
+    /// Returns the total size of the objects, which is about the disk space that a restore needs.
     pub(super) fn bytes(&self) -> u64 {
         self.parts().map(|part| part.bytes).fold(0, u64::saturating_add)
     }
 
-    /// How far the shards' logs had come. Of two backups of a cluster the later one has at least as much, whatever any clock said.
+    /// Returns the sum of the shards' log indexes. This orders a cluster's backups without relying on any clock.
     pub(super) fn progress(&self) -> u128 {
         self.shards.values().map(|shard| u128::from(shard.index)).sum()
     }
 
-    /// Its shards' ids.
     pub(super) fn ids(&self) -> Result<Vec<ShardId>> {
         self.shards.keys().map(|id| id.parse().with_context(|| format!("invalid shard id {id:?}"))).collect()
     }
 }
 
-/// A time for people and scripts.
+/// Formats microseconds UTC as RFC 3339.
 pub(super) fn format_time(us: i64) -> String {
     let time = DateTime::from_timestamp_micros(us);
     time.map_or_else(|| format!("{us} us"), |time| time.to_rfc3339_opts(SecondsFormat::Micros, true))
 }
 
-/// A moment as people write it, in microseconds UTC: RFC 3339, or without a zone, which is UTC.
+/// Parses a time into microseconds UTC. Accepts RFC 3339, or a time without a zone, which is taken as UTC.
 pub(super) fn moment(text: &str) -> Result<i64, String> {
     let zoned = DateTime::parse_from_rfc3339(text).map(|time| time.timestamp_micros());
     let plain = |form| NaiveDateTime::parse_from_str(text, form).map(|time| time.and_utc().timestamp_micros());
@@ -162,13 +160,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn golden() {
+    fn golden_manifest_round_trips() {
         let text = include_str!("golden/manifest.json");
         let name = "20261220T140000.000Z-00000001/20261220T140500.000Z-00000002/manifest.json";
         let manifest = Manifest::decode(name, text.as_bytes()).unwrap();
         assert_eq!(String::from_utf8(manifest.encode().unwrap()).unwrap(), text.trim_end());
         assert_eq!(moment(&manifest.until), Ok(manifest.until_us));
-        assert!(Manifest::decode("a/b/manifest.json", text.as_bytes()).is_err(), "it was moved");
+        assert!(Manifest::decode("a/b/manifest.json", text.as_bytes()).is_err(), "a moved manifest is rejected");
         let other = text.replace(&manifest.until_us.to_string(), &(manifest.until_us + 1).to_string());
         assert!(Manifest::decode(name, other.as_bytes()).unwrap_err().to_string().contains("is damaged"));
         let newer = text.replace("\"version\": 1", "\"version\": 2");
@@ -176,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_erased_is_told_and_what_later_releases_add_is_passed_over() {
+    fn erasures_round_trip_and_unknown_fields_are_ignored() {
         let text = include_str!("golden/erased.json");
         let name = "20261220T140000.000Z-00000001/20261220T140500.000Z-00000002/manifest.json";
         let manifest = Manifest::decode(name, text.as_bytes()).unwrap();
@@ -187,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn moments_are_read_as_people_write_them() {
+    fn times_parse_with_or_without_zone() {
         assert_eq!(moment("2026-12-20T14:02:00Z"), moment("2026-12-20 14:02:00"));
         assert_eq!(moment("2026-12-20T15:02:00+01:00"), moment("2026-12-20T14:02:00"));
         assert!(moment("yesterday").unwrap_err().contains("2026-12-20T14:02:00Z"));

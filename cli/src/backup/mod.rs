@@ -1,4 +1,4 @@
-//! `hansard backup`: takes, lists and verifies backups, and makes a new cluster from one.
+//! `hansard backup`: takes, lists and verifies backups, and restores a backup as a new cluster.
 
 mod create;
 mod erasures;
@@ -38,7 +38,7 @@ use crate::parse::duration;
 use crate::settings::node::OfflineNodeArgs;
 use crate::settings::worker::WorkerArgs;
 
-/// What can be done with backups.
+/// The subcommands of `hansard backup`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum BackupCommand {
     /// Back up a running cluster.
@@ -71,7 +71,7 @@ pub(crate) enum BackupCommand {
     Restore(Box<RestoreArgs>),
 }
 
-/// Where backups are.
+/// The location of the backups.
 #[derive(Debug, Args)]
 pub(crate) struct StoreArgs {
     /// The backup store: a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL. S3 credentials are read from
@@ -134,7 +134,8 @@ pub(crate) struct RestoreArgs {
     node: OfflineNodeArgs,
 }
 
-/// Who has it done. A cluster that is down can't ask them, so they say it themselves.
+/// The operators who authorise a restore. They are named on the command line, since a cluster that is down cannot
+/// collect approvals.
 #[derive(Debug, Args)]
 pub(crate) struct Operators {
     /// The name of an operator who authorised this. Pass it twice, with different names. Both are recorded permanently
@@ -164,9 +165,8 @@ impl Operators {
     }
 }
 
-/// Runs what was asked for.
 pub(crate) async fn run(command: BackupCommand) -> Result<Exit> {
-    // A state that is made anew may take half of what many systems allow at first.
+    // Rebuilding the state can use half of the default file descriptor limit of many systems.
     descriptors::raise();
     match command {
         BackupCommand::Create(args) => create(*args).await,
@@ -176,10 +176,10 @@ pub(crate) async fn run(command: BackupCommand) -> Result<Exit> {
     }
 }
 
-/// By how much clocks may differ that are right.
+/// The maximum difference between two correct clocks.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
 
-/// How old a chain may get before `backup create` takes a full backup.
+/// The age of a chain after which `backup create` takes a full backup.
 const FULL_EVERY: Duration = Duration::from_secs(86_400);
 
 async fn create(args: CreateArgs) -> Result<Exit> {
@@ -231,7 +231,7 @@ async fn verify(args: VerifyArgs) -> Result<Exit> {
         return verify_checksums(&repository, target).await;
     }
     let keys = match args.cluster_key.map(|file| KeyFile(file).keyring()).transpose() {
-        // The supplied drills name a key file whether or not the cluster has one.
+        // The supplied restore drills pass a key file whether or not the cluster has one.
         Err(_) if target.cluster_key.is_none() => None,
         keys => keys.with_context(|| format!("backup {} is encrypted, so it needs the nodes' key file", target.id))?,
     };
@@ -239,14 +239,14 @@ async fn verify(args: VerifyArgs) -> Result<Exit> {
     let config = NodeConfig { keys: keys.map(Arc::new), ..NodeConfig::new("verify", "verify", &folder) };
     let (id, until) = (target.id.clone(), target.until.clone());
     let restored = restore::restore(repository, target, None, &config, None).await;
-    // It is empty, unless another drill is at work there.
+    // The directory is empty now, unless another verification is using it.
     let _ = std::fs::remove_dir(&folder);
     let entries = restored?.entries;
     print::line(&format!("{id} is valid: verified {entries} audit log entries, up to {until}"))?;
     Ok(Exit::Ok)
 }
 
-/// Checks an encrypted backup, and those that it depends on, as far as possible without the key.
+/// Checks an encrypted backup and the backups it depends on, as far as possible without the key.
 async fn verify_checksums(repository: &Repository, target: Manifest) -> Result<Exit> {
     let mut parts = Vec::new();
     for backup in repository.line(target.clone()).await? {
@@ -279,7 +279,7 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     }
     let source = format!("backup {}", target.id);
     let end_tokens = args.by.end_tokens();
-    // Whatever was done since the backup was taken: the newest may be a day old.
+    // Decisions made since the backup are lost, and even the newest backup may be a day old.
     let lacks_decisions = true;
     let told = RestoreOptions { source, by, until_us: Some(until_us), now_us: 0, end_tokens, gone, lacks_decisions };
     let restored = restore::restore(repository, target, moment, &config, Some(told)).await?;
@@ -288,8 +288,8 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// Warns if the restored state is dated in the future. The clock of that time may have been ahead, so it is not
-/// refused.
+/// Warns if the restored state is dated in the future. This is not an error, since the cluster's clocks may have been
+/// ahead.
 fn warn_if_in_future(until_us: i64) {
     let now_us = Utc::now().timestamp_micros();
     if until_us > now_us + CLOCK_TOLERANCE.as_micros() as i64 {

@@ -1,8 +1,8 @@
-//! The objects that a backup is made of: frames, one after the other, which are chunks of rows or entries of logs as
-//! storage has them.
+//! The format of a backup's objects. An object is a sequence of frames, each a chunk of rows or a Raft log entry in its
+//! storage encoding.
 //!
-//! `HANSARDB ‖ version u8 ‖ (length u32 ‖ bytes)*`, integers big-endian. Frames carry checksums of their own; the
-//! manifest has one of the whole.
+//! `HANSARDB ‖ version u8 ‖ (length u32 ‖ bytes)*`, with big-endian integers. Each frame has its own checksum, and the
+//! manifest has a checksum of the entire object.
 //!
 //! Version 2 is encrypted: `HANSARDB ‖ 2 ‖ wrapped key ‖ ciphertext`. Its plaintext is an object of version 1.
 
@@ -21,11 +21,11 @@ const VERSION: u8 = 1;
 const ENCRYPTED_VERSION: u8 = 2;
 const HEAD: usize = MAGIC.len() + 1;
 
-/// Bytes of an object, but for the frame that crosses the bound: large enough that a store does little else than write, small enough to
-/// be held in memory a few times.
+/// The size at which an object is finished; its last frame may exceed it. Large enough to keep the store's overhead
+/// low, and small enough to hold several objects in memory.
 const FULL: usize = 8 << 20;
 
-/// Objects that are written at a time, beside the one that is filled.
+/// The maximum number of concurrent uploads, not counting the object being filled.
 const UNDER_WAY: usize = 2;
 
 /// An object of a backup.
@@ -55,7 +55,7 @@ pub(super) fn check(part: &Part, bytes: &[u8]) -> Result<()> {
     Ok(())
 }
 
-/// The frames of an object, if it is the one that the manifest names.
+/// Verifies an object against its manifest entry, decrypts it if necessary, and returns its frames.
 pub(super) fn open(part: &Part, bytes: &Bytes, keys: Option<&Keyring>) -> Result<Vec<Bytes>> {
     check(part, bytes)?;
     let damaged = |what: &str| damage(part, what);
@@ -79,9 +79,9 @@ pub(super) fn open(part: &Part, bytes: &Bytes, keys: Option<&Keyring>) -> Result
 /// Limits the bytes per second that a backup reads.
 #[derive(Debug)]
 pub(super) struct Throttle {
-    /// None: as fast as it goes.
+    /// `None` means unlimited.
     bytes_per_second: Option<u64>,
-    /// When what was let through is due.
+    /// The time at which the bytes admitted so far no longer exceed the rate.
     due: tokio::sync::Mutex<Instant>,
 }
 
@@ -91,7 +91,8 @@ impl Throttle {
         Self { bytes_per_second, due: tokio::sync::Mutex::new(Instant::now()) }
     }
 
-    /// How many shards to read at a time: fewer at a low rate, since nodes do not wait for a very slow reader.
+    /// Returns how many shards to read concurrently: fewer at a low rate, since nodes do not wait for a very slow
+    /// reader.
     pub(super) fn at_once(&self, most: usize) -> usize {
         let mib = self.bytes_per_second.map_or(u64::MAX, |bytes| bytes >> 20);
         usize::try_from(mib / 2).unwrap_or(most).clamp(1, most)
@@ -151,7 +152,7 @@ impl PackWriter {
         Ok(())
     }
 
-    /// All that was written, once it is durable.
+    /// Writes the last object, waits until all objects are durable, and returns them.
     pub(super) async fn finish(mut self) -> Result<Vec<Part>> {
         if !self.filling.is_empty() {
             self.write().await?;
@@ -163,7 +164,8 @@ impl PackWriter {
     }
 }
 
-/// Writes a new object. If the store's answer was lost, its retry finds the same bytes there, which counts as success.
+/// Writes a new object. An existing object with the same bytes counts as success, since it results from a retry after a
+/// lost response.
 pub(super) async fn create(objects: &Objects, name: &str, bytes: Bytes) -> Result<()> {
     match objects.create(name, bytes.clone()).await {
         Err(ObjectsError::Exists(_)) if objects.read(name).await? == bytes => Ok(()),
@@ -176,7 +178,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn frames_come_back_and_damage_is_named() {
+    async fn frames_round_trip_and_corruption_is_reported() {
         let folder = tempfile::tempdir().unwrap();
         let place = folder.path().to_str().unwrap().parse().unwrap();
         let objects = Objects::open(&place, || panic!("no credentials")).unwrap();
@@ -210,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn golden() {
+    fn golden_object_decodes_into_frames() {
         let mut bytes = b"HANSARDB\x01".to_vec();
         bytes.extend_from_slice(b"\0\0\0\x02ab\0\0\0\0");
         let part = Part { name: "x".to_owned(), bytes: bytes.len() as u64, crc32c: crc32c::crc32c(&bytes) };

@@ -1,4 +1,4 @@
-//! `hansard recover`: makes a new cluster from the data directories that are left when a quorum is lost for good.
+//! `hansard recover`: builds a new cluster from the surviving data directories after a quorum is permanently lost.
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
@@ -21,7 +21,7 @@ use crate::os::descriptors;
 use crate::output::{print, render};
 use crate::settings::node::OfflineNodeArgs;
 
-/// See the module.
+/// The arguments of `hansard recover`.
 #[derive(Debug, Args)]
 pub(crate) struct RecoverArgs {
     /// The surviving data directories, one per node. These nodes must be stopped. Their data is not modified.
@@ -37,7 +37,7 @@ pub(crate) struct RecoverArgs {
     node: Box<OfflineNodeArgs>,
 }
 
-/// Prints what is left and what will be missing, and recovers only if `--accept` has the matching word.
+/// Prints the surviving data and the expected loss. Recovers only if `--accept` has the matching confirmation code.
 pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     let by = args.by.both()?;
     let config = args.node.config()?;
@@ -47,7 +47,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     if left.len() < args.left.len() {
         return Err(Failure::usage("a data directory is listed twice; list each only once").into());
     }
-    // Each folder that is open may take half of what many systems allow at first.
+    // Each open data directory can use half of the default file descriptor limit of many systems.
     descriptors::raise();
     let remains = block_in_place(|| Remains::open(&args.left, config.keys.as_ref()))?;
     let lost = lost(&remains);
@@ -120,7 +120,7 @@ fn shard_name(view: &MetaView, shard: ShardId) -> String {
     }
 }
 
-/// Shards of which nothing is left.
+/// Returns the names of the shards that have no surviving replica.
 fn lost(remains: &Remains) -> Vec<String> {
     let places = remains.view.places().map(|place| place.shard);
     places.filter(|shard| !remains.shards.contains_key(shard)).map(|shard| shard_name(&remains.view, shard)).collect()
@@ -148,7 +148,7 @@ fn print_remains(remains: &Remains, folders: &[PathBuf]) -> Result<()> {
     Ok(())
 }
 
-/// A checksum of what is left, so that `--accept` confirms exactly the state that the operator was shown.
+/// Returns a checksum of the surviving data, so that `--accept` confirms exactly the state that the operator was shown.
 fn word(remains: &Remains) -> String {
     let mut seen = format!("{:?}", remains.view.cluster);
     for (shard, left) in &remains.shards {

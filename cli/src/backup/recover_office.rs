@@ -1,4 +1,4 @@
-//! `hansard recover-office`: brings back what a failover lost, from the disks of the office's nodes.
+//! `hansard recover-office`: recovers the changes that a forced failover lost, from the disks of the office's nodes.
 
 use std::path::PathBuf;
 
@@ -13,7 +13,7 @@ use crate::os::descriptors;
 use crate::output::{print, render};
 use crate::settings::node::OfflineNodeArgs;
 
-/// See the module.
+/// The arguments of `hansard recover-office`.
 #[derive(Debug, Args)]
 pub(crate) struct RecoverOfficeArgs {
     /// The data directories of the lost office's nodes. Name all that survive. Their nodes must be stopped.

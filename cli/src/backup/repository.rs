@@ -1,5 +1,7 @@
-//! The directory or bucket that holds backups, as chains in the order of their ids. Ids begin with a time so that
-//! people find their way. A clock may have been wrong, so decisions go by what backups hold, or by the store's clock.
+//! The directory or bucket that holds backups, as chains ordered by id.
+//!
+//! Ids begin with a timestamp to help operators. That clock may have been wrong, so decisions rely on a backup's
+//! contents or on the store's clock.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -14,36 +16,37 @@ use super::manifest::{Manifest, format_time};
 use super::pack::create;
 use crate::exit::Failure;
 
-/// How the time stands in a backup's id.
+/// The format of the timestamp in a backup's id.
 const TIME: &str = "%Y%m%dT%H%M%S%.3fZ";
 
-/// A backup that has no manifest after so long was given up.
+/// A backup that still has no manifest after this time is considered abandoned.
 const GIVEN_UP: Duration = Duration::from_secs(86_400);
 
-/// Objects that are deleted at a time: a day of backups has tens of thousands, and no backup is taken meanwhile.
+/// The number of objects deleted concurrently. A day of backups has tens of thousands, and no backup is taken during
+/// pruning.
 const DELETED_AT_ONCE: usize = 32;
 
-/// Lists, finds, reads and prunes the backups in one place.
+/// Lists, finds, reads and prunes the backups in one store.
 pub(crate) struct Repository {
     pub(super) objects: Objects,
 }
 
-/// A backup, as the names of its objects tell.
+/// A backup as it appears in a listing of the store's objects.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct ListedBackup {
     pub(super) bytes: u64,
     pub(super) whole: bool,
-    /// When the last of them was written, seconds since 1970, by the store's clock.
+    /// When the backup's last object was written, in Unix seconds by the store's clock.
     pub(super) written_s: i64,
 }
 
-/// Chains, and in each its backups; both by time.
+/// Backups by chain id and then by backup id, both in chronological order.
 pub(super) type Chains = BTreeMap<String, BTreeMap<String, ListedBackup>>;
 
-/// Manifests that are read at a time.
+/// The number of manifests read concurrently.
 const READ_AT_ONCE: usize = 32;
 
-/// An id beyond this one, by the time of day if that is later.
+/// Returns a new id that sorts after `newest`. Its timestamp is `now`, unless that is too early.
 fn id_after(newest: Option<&str>, now: DateTime<Utc>) -> String {
     let next = newest.and_then(begun).map(|begun| begun + TimeDelta::milliseconds(1));
     format!("{}-{:08x}", next.map_or(now, |next| next.max(now)).format(TIME), OsEntropy.next_u64() >> 32)
@@ -53,12 +56,12 @@ fn begun(id: &str) -> Option<DateTime<Utc>> {
     Some(NaiveDateTime::parse_from_str(id.split_once('-')?.0, TIME).ok()?.and_utc())
 }
 
-/// When a backup was begun, seconds since 1970.
+/// Returns the start time in a backup's id, in Unix seconds.
 pub(super) fn begun_s(id: &str) -> Option<i64> {
     begun(id).map(|begun| begun.timestamp())
 }
 
-/// Whether an id is of a clock that was ahead, if this one is right. Releases before 0.3 gave lower ones after it.
+/// Whether the id's timestamp is in the future. Releases before 0.3 could follow such an id with lower ids.
 fn is_ahead(id: &str) -> bool {
     begun(id).is_some_and(|begun| begun > Utc::now() + TimeDelta::minutes(1))
 }
@@ -80,17 +83,17 @@ fn chains(found: Vec<ObjectInfo>) -> Chains {
 }
 
 impl Repository {
-    /// Opens it. Nothing is asked yet where it is a bucket.
+    /// Opens the repository. For a bucket, this sends no request yet.
     pub(crate) fn open(place: &str) -> Result<Self> {
         Ok(Self { objects: Objects::open_tidy(&place.parse()?, Credentials::from_environment)? })
     }
 
-    /// All backups. With one a minute there are some hundred thousand objects, and it takes minutes.
+    /// Lists all backups. With a backup per minute there are hundreds of thousands of objects, and this takes minutes.
     pub(super) async fn chains(&self) -> Result<Chains> {
         Ok(chains(self.objects.list("").await?))
     }
 
-    /// The chains alone, the newest first.
+    /// Lists only the chain ids, in descending order.
     pub(super) async fn newest_first(&self) -> Result<Vec<String>> {
         let mut ids = self.objects.folders("").await?;
         ids.retain(|id| begun_s(id).is_some());
@@ -98,13 +101,13 @@ impl Repository {
         Ok(ids)
     }
 
-    /// The backups of a chain that are whole, by time.
+    /// Lists the ids of a chain's complete backups, in ascending order.
     async fn whole(&self, chain: &str) -> Result<Vec<String>> {
         let backups = chains(self.objects.list(chain).await?).remove(chain).unwrap_or_default();
         Ok(backups.into_iter().filter(|(_, listed)| listed.whole).map(|(id, _)| id).collect())
     }
 
-    /// A backup, if it is there and whole.
+    /// Reads a backup's manifest, or returns `None` if the backup is absent or incomplete.
     pub(super) async fn read_if_whole(&self, chain: &str, id: &str) -> Result<Option<Manifest>> {
         match self.read(chain, id).await {
             Err(error) if matches!(error.downcast_ref(), Some(ObjectsError::Missing(_))) => Ok(None),
@@ -122,7 +125,8 @@ impl Repository {
         create(&self.objects, &Manifest::path(&manifest.chain, &manifest.id), manifest.encode()?.into()).await
     }
 
-    /// An id for the next backup, of a chain or of one that begins: beyond all that are there, whatever the clock says.
+    /// Returns the id for the next backup in `chain`, or for a new chain. It sorts after all existing ids, even if the
+    /// clock is behind.
     pub(super) async fn next_id(&self, chain: Option<&str>) -> Result<String> {
         let mut ids = self.objects.folders(chain.unwrap_or_default()).await?;
         ids.extend(chain.map(str::to_owned));
@@ -130,7 +134,7 @@ impl Repository {
         Ok(id_after(ids.iter().max().map(String::as_str), Utc::now()))
     }
 
-    /// The chains by what they hold, the newest first.
+    /// Lists the chain ids, newest first. If an id is dated in the future, orders the chains by their contents instead.
     async fn newest_chains(&self) -> Result<Vec<String>> {
         let chains = self.newest_first().await?;
         if !chains.first().is_some_and(|newest| is_ahead(newest)) {
@@ -145,7 +149,7 @@ impl Repository {
         Ok(chains.into_iter().rev().map(|(_, chain)| chain).collect())
     }
 
-    /// All backups of a chain, by what they hold.
+    /// Reads the manifests of a chain's complete backups, ordered by log progress.
     async fn in_order(&self, chain: &str) -> Result<Vec<Manifest>> {
         let ids = self.whole(chain).await?;
         let read = stream::iter(ids.iter().map(|id| self.read(chain, id)));
@@ -154,7 +158,6 @@ impl Repository {
         Ok(found)
     }
 
-    /// The newest backup; none if there is none.
     pub(super) async fn newest(&self) -> Result<Option<Manifest>> {
         for chain in self.newest_chains().await? {
             match self.whole(&chain).await?.last() {
@@ -166,7 +169,7 @@ impl Repository {
         Ok(None)
     }
 
-    /// What is missing of a backup, or of one that it needs; none if all objects are there.
+    /// Returns the name of an object that is missing from `newest` or from a backup it depends on, if any.
     pub(super) async fn first_missing_object(&self, newest: &Manifest) -> Result<Option<String>> {
         let there: HashMap<String, u64> =
             self.objects.list(&newest.chain).await?.into_iter().map(|found| (found.name, found.bytes)).collect();
@@ -184,7 +187,7 @@ impl Repository {
         Ok(None)
     }
 
-    /// A backup and those before it in its chain, the full one first.
+    /// Returns `target` and the backups it depends on, starting with the full backup.
     pub(super) async fn line(&self, target: Manifest) -> Result<Vec<Manifest>> {
         let mut line = vec![target];
         while let Some(after) = &line[0].after {
@@ -199,10 +202,10 @@ impl Repository {
         Ok(line)
     }
 
-    /// What is to be restored: the newest backup, one by its id, or what leads to a moment.
+    /// Finds the backup to restore: the one with `id`, the one that covers `moment_us`, or else the newest.
     pub(super) async fn find(&self, id: Option<&str>, moment_us: Option<i64>) -> Result<Manifest> {
         if let Some(id) = id {
-            // A chain goes on for a moment after the next one has begun.
+            // A chain gets one more backup after the next chain has begun, so earlier chains are searched too.
             let chains = if begun_s(id).is_some() { self.newest_first().await? } else { Vec::new() };
             for chain in chains.iter().filter(|chain| chain.as_str() <= id) {
                 if let Some(found) = self.read_if_whole(chain, id).await? {
@@ -217,7 +220,7 @@ impl Repository {
         let mut next: Option<Manifest> = None;
         for chain in self.newest_chains().await? {
             let Some(full) = self.read_if_whole(&chain, &chain).await? else { continue };
-            // Where a clock was ahead for one of them, the others tell.
+            // The full backup may be dated by a clock that was ahead, so use the earliest time of several backups.
             let (ids, mut begins_us) = (self.whole(&chain).await?, full.until_us);
             for id in [ids.get(1), ids.last()].into_iter().flatten() {
                 begins_us = begins_us.min(self.read(&chain, id).await?.until_us);
@@ -245,16 +248,18 @@ impl Repository {
             .into())
     }
 
-    /// Deletes chains whose newest backup is older than that, but never the newest chain, and what was given up. How many backups went.
-    /// `surely_us`: the least that the time can be, as the cluster believes.
+    /// Deletes abandoned backups, and chains whose newest backup is older than `keep`, but never the newest chain.
+    /// Returns the number of backups deleted. `trusted_now_us` is the trusted cluster time, a lower bound on the
+    /// current time.
     pub(super) async fn prune(&self, keep: Duration, surely_us: i64) -> Result<usize> {
         let found = self.objects.list("").await?;
-        // A clock that is ahead here is no reason to delete anything, and a directory is dated by the same clock.
+        // A fast local clock must not cause deletions. It also dates the files of a directory store, so the trusted
+        // cluster time is needed as well.
         let newest_s = found.iter().map(|object| object.written_s).max().unwrap_or_default();
         let now_s = Utc::now().timestamp().min(newest_s).min(surely_us / 1_000_000);
         let gone = too_old(&chains(found.clone()), now_s, keep);
         let belongs = |name: &str| name.match_indices('/').any(|(end, _)| gone.contains(&name[..end]));
-        // Manifests first: what is half gone is no backup any more.
+        // Delete manifests first, so that a partly deleted backup is never taken for a complete one.
         let (manifests, others): (Vec<_>, Vec<_>) = found
             .iter()
             .filter(|object| belongs(&object.name))
@@ -271,8 +276,8 @@ impl Repository {
     }
 }
 
-/// The first backup of a chain that has come as far as a moment. One that says more than a later one is of a clock that was ahead, and proves
-/// nothing.
+/// Returns the chain's first backup that covers `moment_us`. Ignores a backup that is dated after its successor, since
+/// its clock was ahead.
 fn leads_to(chain: &[Manifest], moment_us: i64) -> Option<&Manifest> {
     let (mut found, mut later_us) = (None, i64::MAX);
     for manifest in chain.iter().rev().take_while(|manifest| manifest.until_us >= moment_us) {
@@ -283,7 +288,7 @@ fn leads_to(chain: &[Manifest], moment_us: i64) -> Option<&Manifest> {
     found
 }
 
-/// The folders that are not to be kept any more: `CHAIN`, or `CHAIN/ID`.
+/// Returns the directories to delete, each as `CHAIN` or `CHAIN/ID`.
 fn too_old(chains: &Chains, now_s: i64, keep: Duration) -> BTreeSet<String> {
     let older = |backup: &ListedBackup, than: Duration| backup.written_s + (than.as_secs() as i64) < now_s;
     let newest = chains.iter().rev().find(|(chain, backups)| backups.get(*chain).is_some_and(|full| full.whole));
@@ -313,7 +318,7 @@ mod tests {
     const SHARD: ShardId = ShardId::from_bytes([2; 16]);
 
     #[test]
-    fn old_chains_go_as_a_whole_and_the_newest_stays() {
+    fn expired_chains_are_pruned_except_the_newest() {
         let id = |day: u32| format!("202612{day:02}T000000.000Z-00000001");
         let object = |chain: u32, day: u32, name: &str| ObjectInfo {
             name: format!("{}/{}/{name}", id(chain), id(day)),
@@ -336,11 +341,11 @@ mod tests {
         let given_up = [format!("{}/{}", id(5), id(6)), format!("{}/{}", id(7), id(7))];
         assert_eq!(gone(7), given_up);
         assert_eq!(gone(4), [&[id(1)][..], &given_up].concat());
-        assert_eq!(gone(1)[..3], [id(1), given_up[0].clone(), id(7)], "the newest whole chain stays, however old");
+        assert_eq!(gone(1)[..3], [id(1), given_up[0].clone(), id(7)], "the newest complete chain is always kept");
     }
 
     #[tokio::test]
-    async fn a_backup_is_found_without_a_look_at_all_there_is() {
+    async fn backup_is_found_without_listing_entire_store() {
         let folder = tempfile::tempdir().unwrap();
         let repository = Repository::open(folder.path().to_str().unwrap()).unwrap();
         let id = |day: i64| format!("202612{day:02}T000000.000Z-00000001");
@@ -350,9 +355,9 @@ mod tests {
             let after = (chain != day).then(|| id(day - 1));
             repository.write(&Manifest::new((&id(chain), &id(day)), after, "c".to_owned(), &cut)).await.unwrap();
         }
-        // It leads back to where it lies.
+        // A symlink loop makes any attempt to list the entire store fail.
         std::os::unix::fs::symlink(folder.path(), folder.path().join(id(1)).join("loop")).unwrap();
-        assert!(repository.chains().await.is_err(), "nobody lists all of this");
+        assert!(repository.chains().await.is_err(), "listing the entire store fails");
 
         assert_eq!(repository.newest().await.unwrap().unwrap().id, id(5));
         assert!(
@@ -366,7 +371,8 @@ mod tests {
         }
     }
 
-    /// A place with backups at these days and of so much, by the nodes' clocks; their ids are by another one.
+    /// Creates a repository from `(chain, id, backup point, log index)` tuples. The ids need not agree with the backup
+    /// points.
     async fn place(backups: &[(&str, &str, i64, u64)]) -> (tempfile::TempDir, Repository) {
         let folder = tempfile::tempdir().unwrap();
         let repository = Repository::open(folder.path().to_str().unwrap()).unwrap();
@@ -397,11 +403,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_newest_backup_is_that_which_holds_most_whatever_clocks_said() {
+    async fn newest_backup_is_chosen_by_progress_despite_wrong_clocks() {
         let now = Utc::now();
         let id = |days: i64| format!("{}-00000001", (now + TimeDelta::days(days)).format(TIME));
         let us = |hours: i64| (now + TimeDelta::hours(hours)).timestamp_micros();
-        // As releases before 0.3 have left it: a month ahead for the first one, and once in the next chain.
+        // Ids as releases before 0.3 could leave them: the first backup and one in the next chain are dated in the
+        // future.
         let (ahead, one, full, two, wrong, three) = (id(30), id(-9), id(-8), id(-7), id(60), id(-6));
         let backups: [(&str, &str, i64, u64); 6] = [
             (&ahead, &ahead, us(-9), 10),
@@ -414,14 +421,14 @@ mod tests {
         let (_folder, repository) = place(&backups).await;
         assert_eq!(repository.newest().await.unwrap().unwrap().id, three);
         let next = repository.next_id(None).await.unwrap();
-        assert!(next > ahead && next[..8] == ahead[..8], "the next chain is beyond all: {next}");
+        assert!(next > ahead && next[..8] == ahead[..8], "the next chain's id sorts last: {next}");
         for (hours, leads) in [(-9, &ahead), (-8, &one), (-7, &full), (-6, &two), (-5, &three), (-4, &three)] {
             assert_eq!(repository.find(None, Some(us(hours))).await.unwrap().id, *leads, "{hours}");
         }
     }
 
     #[tokio::test]
-    async fn a_lost_object_of_a_chain_is_missed() {
+    async fn missing_object_in_chain_is_detected() {
         let (one, two, three) = (id_after(None, Utc::now()), id_after(None, Utc::now()), id_after(None, Utc::now()));
         let (folder, repository) = place(&[(&one, &one, 1, 1), (&one, &two, 2, 2), (&one, &three, 3, 3)]).await;
         let newest = repository.read(&one, &three).await.unwrap();
@@ -435,7 +442,7 @@ mod tests {
 
     // Promise backups-restore.
     #[tokio::test]
-    async fn no_backup_is_deleted_by_the_clock_of_the_machine_that_has_them() {
+    async fn fast_local_clock_does_not_prune_backups() {
         let (now, day) = (Utc::now(), Duration::from_secs(86_400));
         let (then, keep) = (now - 10 * day, 5 * day);
         let (old, new) = (id_after(None, then), id_after(None, now));
@@ -443,12 +450,12 @@ mod tests {
         for object in std::fs::read_dir(folder.path().join(&old).join(&old)).unwrap() {
             std::fs::File::open(object.unwrap().path()).unwrap().set_modified(then.into()).unwrap();
         }
-        assert_eq!(repository.prune(keep, then.timestamp_micros()).await.unwrap(), 0, "this clock has leapt since");
+        assert_eq!(repository.prune(keep, then.timestamp_micros()).await.unwrap(), 0, "only the local clock has advanced");
         assert_eq!(repository.prune(keep, now.timestamp_micros()).await.unwrap(), 1);
     }
 
     #[tokio::test]
-    async fn what_was_erased_after_a_backup_is_found_though_that_is_dated_ahead() {
+    async fn later_erasures_are_found_for_future_dated_backup() {
         let (now, year_us) = (Utc::now(), 365 * 86_400 * 1_000_000);
         let first = id_after(None, now);
         let (_folder, repository) = place(&[(&first, &first, now.timestamp_micros() + year_us, 1)]).await;

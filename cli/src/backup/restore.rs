@@ -1,4 +1,4 @@
-//! Rebuilds a cluster's state from a backup, and compares each record with the root in the manifest.
+//! Rebuilds a cluster's state from a backup, and compares each shard's audit log with the root hash in the manifest.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -21,21 +21,22 @@ use super::repository::Repository;
 use crate::exit::Failure;
 use crate::output::progress::with_progress;
 
-/// Shards that are made at a time: what applies logs is one thread for each.
+/// The number of shards restored concurrently. Each needs a thread to apply its log.
 const AT_ONCE: usize = 2;
 
-/// Objects that are read ahead for each.
+/// The number of objects read ahead for each shard.
 const AHEAD: usize = 3;
 
-/// What a restore came to.
+/// The result of a restore.
 pub(super) struct Restored {
-    /// Entries of all records.
+    /// The total number of audit log entries.
     pub(super) entries: u64,
-    /// The cluster's new id; none if it was a drill.
+    /// The cluster's new id, or `None` if the backup was only verified.
     pub(super) cluster: Option<String>,
 }
 
-/// Restores a backup, up to a moment if one is given. Without `told` nothing is left of it: then it was a drill.
+/// Restores a backup, up to `moment_us` if given. Without `options` the backup is only verified, and the restored data
+/// is deleted.
 pub(super) async fn restore(
     repository: Arc<Repository>,
     target: Manifest,
@@ -47,7 +48,6 @@ pub(super) async fn restore(
     line.iter().try_for_each(|backup| keys::require(backup, config.keys.as_deref()))?;
     let shards = line[line.len() - 1].ids()?;
     let bytes = line.iter().map(Manifest::bytes).fold(0, u64::saturating_add);
-    // In a drill nothing is to be found wrong that is not: it ends where the backup does.
     let line: Arc<[Manifest]> = line.into();
     let rebuild = Arc::new(block_in_place(|| Rebuild::begin(config, bytes, &OsEntropy))?);
     let (done, count) = (AtomicUsize::new(0), shards.len());
@@ -71,15 +71,15 @@ pub(super) async fn restore(
     Ok(Restored { entries, cluster })
 }
 
-/// Gives up what could not be made whole: it takes room, and may be in the clear.
+/// Deletes an unfinished rebuild, since it takes up space and may be unencrypted.
 pub(super) fn give_up(rebuild: Rebuild) {
     if let Err(left) = block_in_place(|| rebuild.give_up()) {
         eprintln!("note: some partial data remains, and the next attempt will remove it: {left}");
     }
 }
 
-/// Restores all shards, and returns how many entries their records have. No task is left running when it returns: a
-/// write into a directory that is being emptied would end the process before the error is printed.
+/// Restores all shards, and returns the total number of audit log entries. No task is left running on return: a write
+/// into a directory that is being emptied would abort the process before the error is printed.
 async fn restore_shards(
     repository: &Arc<Repository>,
     line: &Arc<[Manifest]>,
@@ -117,7 +117,7 @@ async fn restore_shards(
     }
 }
 
-/// Makes one shard; how many entries its record has.
+/// Restores one shard, and returns the size of its audit log.
 async fn restore_shard(
     repository: Arc<Repository>,
     line: Arc<[Manifest]>,
@@ -164,7 +164,7 @@ async fn restore_shard(
     Ok(record.size)
 }
 
-/// The frames of objects, in order, some of them read ahead.
+/// Streams the frames of `parts` in order, with read-ahead.
 fn read(
     repository: &Arc<Repository>,
     ring: Option<Arc<Keyring>>,

@@ -17,7 +17,7 @@ use crate::exit::{Exit, Failure};
 use crate::parse::duration;
 use crate::settings::worker::WorkerArgs;
 
-/// `hansard worker backup`.
+/// The arguments of `hansard worker backup`.
 #[derive(Debug, Args)]
 pub(crate) struct ScheduleArgs {
     #[command(flatten)]
@@ -42,7 +42,7 @@ pub(crate) struct ScheduleArgs {
     common: WorkerArgs,
 }
 
-/// What a schedule may be called.
+/// Validates a schedule's name.
 fn schedule_name(text: &str) -> Result<String, String> {
     let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     match (1..=64).contains(&text.len()) && text.bytes().all(fits) {
@@ -51,14 +51,14 @@ fn schedule_name(text: &str) -> Result<String, String> {
     }
 }
 
-/// The name of the cursors that tell how far a schedule has come.
+/// Returns the worker name under which a schedule's cursors record its progress.
 fn worker_of(name: Option<&str>, store: &str) -> String {
     let bucket = || store.strip_prefix("s3://")?.split(['/', '?']).next();
     name.or_else(bucket).map_or_else(|| BACKUPS.to_owned(), |name| format!("{BACKUPS}-{name}"))
 }
 
-/// Begins the cursors of a schedule that has none, so that it is missed if it never takes a backup. Before schedules had names they shared
-/// one cursor, which says how far backups had come.
+/// Creates a new schedule's cursors, so that an alert fires if it never takes a backup. Takes over the position of the
+/// cursor that all schedules shared before they had names.
 async fn begin(record: &Record, worker: &str) -> Result<(), RecordError> {
     for shard in record.shards().await? {
         if record.cursor(worker, shard).await?.is_some() {
@@ -80,10 +80,10 @@ async fn begin(record: &Record, worker: &str) -> Result<(), RecordError> {
 /// After this many backups the chain is checked for missing objects, which reads all of its manifests.
 const UNCHECKED_BACKUPS: u32 = 10;
 
-/// The longest time between two such checks, for schedules that take few backups.
+/// The maximum time between checks for missing objects, for schedules that take few backups.
 const UNCHECKED: Duration = Duration::from_secs(600);
 
-/// Takes backups until it is told to stop. One that fails is told, and tried again.
+/// Takes backups until a stop signal arrives. A failed backup is logged and retried.
 pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let worker = worker_of(args.name.as_deref(), &args.place.store);
@@ -109,14 +109,14 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
         let (mut last, mut checked) = (None, Instant::now());
         loop {
             rounds.tick().await;
-            // The nodes may have been away at the start, as after a power cut.
+            // The nodes may have been unreachable at startup, for example after a power failure.
             is_introduced = is_introduced || introduce().await;
             if checked.elapsed() > checking {
                 (last, checked) = (None, Instant::now());
             }
             last = match take_and_prune(&job, &worker, args.keep, last).await {
                 Ok(taken) => Some(taken),
-                // Another try gives the same answer.
+                // Retrying would give the same error.
                 Err(error) if error.is::<Failure>() || is_restored(&error) => return Err(error),
                 Err(error) => {
                     tracing::error!(error = format!("{error:#}"), "backup failed; will retry");
@@ -138,11 +138,11 @@ fn is_restored(error: &anyhow::Error) -> bool {
 async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {
     let taken = job.take(false, last).await?;
     tracing::info!(id = taken.id, until = taken.until, "backup completed");
-    // The backup exists, whatever becomes of the remaining steps.
+    // The backup is complete, even if the remaining steps fail.
     if let Err(error) = move_cursors(job.record, worker, &taken).await {
         tracing::warn!(error = format!("{error:#}"), "cannot report backup progress; will retry after the next backup");
     }
-    // Backups are deleted by whole chains, so it is enough to prune when a chain begins.
+    // Only entire chains are deleted, so it is enough to prune when a chain begins.
     if taken.after.is_none() {
         match job.prune(keep, &taken).await {
             Ok(gone) => tracing::info!(gone, "deleted expired backups"),
@@ -155,7 +155,7 @@ async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last:
     Ok(taken)
 }
 
-/// Moves the cursors, so that an alert tells when backups stand still.
+/// Advances the schedule's cursors. An alert fires if they stop advancing.
 async fn move_cursors(record: &Record, worker: &str, taken: &Manifest) -> Result<()> {
     for shard in taken.ids()? {
         match record.move_cursor(worker, shard, taken.shard(shard)?.size).await {
@@ -172,7 +172,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_schedule_has_a_name_of_its_own() {
+    fn worker_name_derives_from_schedule_name_or_bucket() {
         let bucket = "s3://acme-chat/backup?region=eu-central-1";
         assert_eq!(worker_of(None, "/srv/backup"), "backup");
         assert_eq!(worker_of(None, bucket), "backup-acme-chat");

@@ -1,5 +1,5 @@
-//! The folder into which `hansard backup verify` restores. All runs use the same one, so that each clears away the
-//! unsealed record that an aborted run has left.
+//! The directory into which `hansard backup verify` restores. All runs share it, so that each run removes any
+//! unencrypted audit log that an aborted run left behind.
 
 use std::fs::{self, DirBuilder};
 use std::io::ErrorKind;
@@ -12,7 +12,7 @@ use crate::exit::Failure;
 
 const NAME: &str = "hansard-verify";
 
-/// The folder, in a directory where others may have theirs as well.
+/// Creates or reuses the private scratch directory inside `dir`, which other users may share.
 pub(super) fn folder(dir: &Path) -> Result<PathBuf> {
     let folder = dir.join(NAME);
     let unusable = || format!("cannot create {}; choose another directory with --scratch", folder.display());
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_drill_takes_the_folder_of_the_one_before_and_nobody_elses() {
+    fn scratch_directory_is_reused_but_symlink_is_refused() {
         let dir = tempfile::tempdir().unwrap();
         let scratch = dir.path().join("not/there");
         let made = folder(&scratch).unwrap();
@@ -49,6 +49,6 @@ mod tests {
         assert_eq!(folder(&scratch).unwrap(), made);
         fs::remove_dir(&made).unwrap();
         symlink(dir.path(), &made).unwrap();
-        assert!(folder(&scratch).unwrap_err().is::<Failure>(), "it leads elsewhere");
+        assert!(folder(&scratch).unwrap_err().is::<Failure>(), "a symlink is refused");
     }
 }

@@ -1,4 +1,4 @@
-//! Copies the files of an export's messages out of the sealed store.
+//! Copies the attachments of an export's messages out of the encrypted file store.
 
 use std::collections::HashMap;
 use std::fs;
@@ -15,9 +15,9 @@ use hansard_files::{Files, FilesError, Ticket};
 use hansard_record::Record;
 use tokio::io::AsyncWriteExt;
 
-/// Writes the files of the messages in a shard's lines, and counts them in `written`. Returns which are present, and
-/// how many are left out. As everywhere else, only a file that a scanner has found clean may be opened. `end` is the
-/// index up to which the record was read.
+/// Writes the attachments of a shard's exported messages, and counts them in `written`. Returns the attachments that
+/// are present, and the number omitted. Only files that a scanner found clean are exported. `end` is the index up to
+/// which the audit log was read.
 pub(crate) async fn write(
     record: &Record,
     store: &Files,
@@ -27,7 +27,7 @@ pub(crate) async fn write(
 ) -> Result<(Present, u64)> {
     let states = file_states(record, folder, (shard, end)).await?;
     let (mut present, mut left_out) = (Present::new(), 0);
-    // Files come one after the other, and no room has this name.
+    // Files are fetched sequentially, so one temporary name is enough. No room has this name.
     let unfinished = folder.join(FOLDER).join("unfinished");
     for message in messages(folder.into(), shard)? {
         let message = message?;
@@ -50,7 +50,7 @@ pub(crate) async fn write(
                     message.note(place, &mut present);
                 }
                 Some(why) => {
-                    // An earlier run may have had it, or a part of it.
+                    // An earlier run may have written all or part of the file.
                     for left in [&to, &unfinished].into_iter().filter(|left| left.exists()) {
                         fs::remove_file(left)?;
                     }
@@ -66,7 +66,7 @@ pub(crate) async fn write(
     Ok((present, left_out))
 }
 
-/// Reads the verdicts on the exported messages' files from the record, since an export of one person lacks some of
+/// Reads the scan verdicts of the exported attachments from the audit log, since a single user's export lacks some of
 /// those entries.
 async fn file_states(
     record: &Record,
@@ -98,7 +98,8 @@ async fn file_states(
     Ok(states)
 }
 
-/// Copies a file out of the store. Returns the reason if it is unavailable for good; other failures are errors.
+/// Copies a file out of the store. Returns the reason if the file is permanently unavailable; other failures are
+/// errors.
 async fn fetch(store: &Files, file: &File, to: &Path) -> Result<Option<String>> {
     let Err(error) = copy(store, file, to).await else { return Ok(None) };
     match error.downcast_ref::<FilesError>() {
@@ -120,6 +121,6 @@ async fn copy(store: &Files, file: &File, to: &Path) -> Result<()> {
     }
     out.flush().await.with_context(no_room)?;
     out.sync_all().await.with_context(no_room)?;
-    // The hash in the exported line is proved, so a file that differs from it is damaged.
+    // The hash in the exported line is covered by the proof, so a file with another hash is damaged.
     if hash.finish().as_ref() == file.sha256 { Ok(()) } else { Err(FilesError::Damaged.into()) }
 }

@@ -1,7 +1,7 @@
-//! Works out each entry's final state from the edits, redactions and erasures among an export's lines.
+//! Derives each entry's final state from the edits, redactions and erasures among an export's lines.
 //!
-//! A changed entry's own line repeats that in `state` and `changed_by_seq`. These fields are not hashed, so they count
-//! only as far as the other lines confirm them.
+//! A changed entry's own line repeats that state in `state` and `changed_by_seq`. These fields are not hashed, so they
+//! are trusted only as far as the other lines confirm them.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fs::{self, File};
@@ -14,32 +14,31 @@ use hansard_domain::content::seqs;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-/// What a line says of its own entry.
+/// The state fields of an entry's line.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct EntryState {
     /// `shown`, `edited`, `redacted` or `erased`.
     pub(crate) state: String,
-    /// The entry that changed it last; 0 for none.
+    /// The seq of the entry that last changed this entry, or 0.
     pub(crate) changed_by: u64,
 }
 
-/// An entry whose line states another state than the other lines imply.
+/// An entry whose stated state differs from the state that the other lines imply.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Mismatch {
     pub(crate) room: String,
     pub(crate) seq: u64,
-    /// What its line says.
     pub(crate) stated: EntryState,
-    /// What it would have to say.
     pub(crate) due: Expected,
 }
 
-/// What a line would have to say.
+/// The expectation that a mismatched line violates.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Expected {
-    /// It should state `due`. `was_so` is true if what it states was right at an earlier time.
+    /// The line should have the state `expected`. `is_outdated` is true if the stated state was correct at an earlier
+    /// time.
     State { due: EntryState, was_so: bool },
-    /// Its text is not there, and no entry tells that it was erased.
+    /// The line should have its text, since no entry records an erasure.
     Text,
 }
 
@@ -64,10 +63,10 @@ struct Content {
     gone: Option<String>,
 }
 
-/// An entry that was changed, or says so.
+/// An edit, or an entry that was changed or is marked as changed.
 struct Entry {
     stated: EntryState,
-    /// The message that it is an edit of.
+    /// For an edit, the seq of the edited message.
     edits: Option<u64>,
     is_message: bool,
     has_text: bool,
@@ -82,22 +81,23 @@ enum Change {
 
 #[derive(Default)]
 struct Room {
-    /// By seq. Most entries are shown as they were written, and are not in here.
+    /// Keyed by seq. Omits unchanged entries, which are the majority.
     entries: BTreeMap<u64, Entry>,
-    /// Of each entry the newest change that its line can name.
+    /// Maps an entry's seq to the seq and kind of its latest change.
     changes: HashMap<u64, (u64, Change)>,
 }
 
-/// Finds the mismatches in a shard's file. `whole` says that it has all entries of its rooms, so no change is missing.
+/// Finds the mismatches in a shard's file. `has_whole_rooms` means that the file has all entries of its rooms, so no
+/// change is missing.
 ///
 /// # Errors
-/// The file can't be read.
+/// Fails if the file cannot be read.
 pub(crate) fn compare(path: &Path, whole: bool) -> Result<Vec<Mismatch>> {
     let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
     let file = BufReader::new(File::open(path).with_context(|| format!("cannot open {}", path.display()))?);
     for line in file.lines() {
         let line = line.with_context(|| format!("cannot read {}", path.display()))?;
-        // What is no such line was found before, and entries of no room have no changes.
+        // Malformed lines are reported elsewhere, and entries outside rooms have no changes.
         let Ok(line) = serde_json::from_str::<Line<'_>>(&line) else { continue };
         if let (Some(room), Some(seq), Some(kind)) = (line.room, line.seq, line.kind_number.and_then(Kind::from_number))
         {
@@ -147,7 +147,7 @@ impl Room {
         for target in
             self.changes.iter().filter(|(_, (_, change))| *change != Change::Erasure).map(|(target, _)| *target)
         {
-            // Only messages are edited and redacted. Where it is not there, nothing is said of it.
+            // Only messages are edited or redacted. In a partial export the target may be absent, so it is not checked.
             if whole {
                 let entry = || Entry { stated: shown(), edits: None, is_message: true, has_text: true };
                 self.entries.entry(target).or_insert_with(entry);
@@ -165,7 +165,7 @@ impl Room {
                     continue;
                 }
             } else if erased(change) || erased(of_message) {
-                // It was exported before it was erased, and stays.
+                // The text was exported before it was erased, so the line is kept as it is.
                 continue;
             }
             let due = match (entry.has_text, change, of_message) {
@@ -190,7 +190,7 @@ impl Room {
         found
     }
 
-    /// In a partial export: whether the line names a change that is missing because another person made it.
+    /// Whether the stated state is plausible in a partial export, which omits changes that other users made.
     fn is_borne_out(&self, seq: u64, entry: &Entry, change: Option<(u64, Change)>) -> bool {
         let by = entry.stated.changed_by;
         let is_later = by > change.map_or(seq, |(newest, _)| newest);
@@ -199,9 +199,9 @@ impl Room {
     }
 }
 
-/// The line with another state.
+/// Returns `line` with its state fields replaced.
 pub(crate) fn put_state(line: &str, stated: &EntryState) -> Option<String> {
-    // Quotes within texts are escaped, so that this stands in a line once.
+    // Quotes within texts are escaped, so this pattern occurs only once in a line.
     let (before, rest) = line.split_once("\"state\":\"")?;
     let (_, mut rest) = rest.split_once('"')?;
     if let Some(after) = rest.strip_prefix(",\"changed_by_seq\":") {
@@ -211,11 +211,12 @@ pub(crate) fn put_state(line: &str, stated: &EntryState) -> Option<String> {
     Some(format!("{before}\"state\":\"{}\"{by}{rest}", stated.state))
 }
 
-/// Rewrites the states in a shard's file to match its end, since entries that an earlier run wrote may have changed.
-/// Returns how many texts were erased by entries that are not there yet; for those the record has to be read on.
+/// Updates the states in a shard's file, since entries that an earlier run wrote may have changed. Returns the number
+/// of erased texts whose erasure entries are not in the file yet. If there are any, the caller must read more of the
+/// audit log.
 ///
 /// # Errors
-/// The file can't be read or rewritten.
+/// Fails if the file cannot be read or rewritten.
 pub(crate) fn settle(path: &Path) -> Result<u64> {
     let (mut due, mut gone): (HashMap<(String, u64), EntryState>, _) = (HashMap::new(), 0);
     for differs in compare(path, true)? {
@@ -259,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_say_at_the_end_what_has_become_of_their_entries() {
+    fn line_states_are_updated_from_later_changes() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a.jsonl");
         let shown = "\"state\":\"shown\",\"content\":{\"text\":\"\\\"state\\\":\\\"\"}";
@@ -273,7 +274,7 @@ mod tests {
             line(7, Kind::Redaction, Some(3), "\"state\":\"shown\""),
         ];
         std::fs::write(&path, lines.concat()).unwrap();
-        assert_eq!(settle(&path).unwrap(), 1, "who erased it is not there yet");
+        assert_eq!(settle(&path).unwrap(), 1, "the erasure entry is not exported yet");
         let erased = line(8, Kind::Erased, None, "\"state\":\"shown\",\"content\":{\"gone\":\"4\"}");
         std::fs::write(&path, lines.concat() + &erased).unwrap();
         assert_eq!(settle(&path).unwrap(), 0);

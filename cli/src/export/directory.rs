@@ -1,4 +1,4 @@
-//! Rebuilds the directory of people from the record of `meta`.
+//! Rebuilds the user directory from the audit log of `meta`.
 
 use anyhow::Result;
 use hansard_domain::meta::MetaAction;

@@ -1,9 +1,9 @@
-//! The formats of an export, as command lines name them.
+//! The export formats as command-line values.
 
 use clap::ValueEnum;
 use hansard_export::formats::Format;
 
-/// See the module.
+/// An export format.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum FormatName {
     /// One line of JSON per entry. Always written.
@@ -16,7 +16,6 @@ pub(crate) enum FormatName {
     Rsmf,
 }
 
-/// The formats of these names.
 pub(crate) fn formats(names: &[FormatName]) -> Vec<Format> {
     let format = |name: &FormatName| match name {
         FormatName::Jsonl => Format::Jsonl,

@@ -1,5 +1,5 @@
-//! Exports a person's texts that were held for review and never released. They are in no room, so the nodes are asked
-//! for them separately.
+//! Exports a user's texts that were held for review and never released. They belong to no room, so they are requested
+//! from the nodes separately.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,7 +8,7 @@ use anyhow::Result;
 use hansard_domain::{PersonId, ShardId};
 use hansard_record::{Record, RecordError};
 
-/// Writes the held texts of the person who has these ids.
+/// Writes the held texts of the user who has the ids in `person`.
 pub(crate) async fn write(record: &Record, folder: &Path, person: &BTreeSet<PersonId>) -> Result<()> {
     let mut items = Vec::new();
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {

@@ -1,4 +1,4 @@
-//! An append-only file of JSON Lines that resumes after its last whole line.
+//! An append-only JSON Lines file that resumes after its last complete line.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -7,13 +7,12 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 
-/// More than the longest line: each byte of the largest content can take six in JSON.
+/// An upper bound on a line's length. Each byte of the largest content can take six bytes in JSON.
 const LONGEST: u64 = 1 << 20;
 
-/// An open file.
 pub(super) struct LinesFile {
     file: File,
-    /// The entry after the last one that is there.
+    /// The index that follows the file's last entry.
     pub(super) next: u64,
 }
 
@@ -23,7 +22,7 @@ struct LineIndex {
 }
 
 impl LinesFile {
-    /// Opens or creates the file, and cuts off a line that an earlier writer left unfinished.
+    /// Opens or creates the file, and truncates any line that an earlier writer left unfinished.
     pub(super) fn open(path: &Path) -> Result<Self> {
         let file = File::options().read(true).append(true).create(true).open(path);
         let mut file = file.with_context(|| format!("cannot open {}", path.display()))?;
@@ -32,7 +31,7 @@ impl LinesFile {
         file.seek(SeekFrom::Start(len.saturating_sub(LONGEST)))?;
         file.read_to_end(&mut tail)?;
         let mut end = tail.len();
-        // After a power cut more than the last line may be no line.
+        // After a power failure, several lines at the end may be invalid.
         while let Some(newline) = tail[..end].iter().rposition(|byte| *byte == b'\n') {
             let begin = tail[..newline].iter().rposition(|byte| *byte == b'\n').map_or(0, |before| before + 1);
             if let Ok(LineIndex { index }) = serde_json::from_slice(&tail[begin..newline]) {
@@ -51,7 +50,7 @@ impl LinesFile {
         Ok(Self { file, next: 0 })
     }
 
-    /// Appends whole lines, durably.
+    /// Appends complete lines, and syncs them to disk.
     pub(super) fn append(&mut self, text: &[u8]) -> io::Result<()> {
         self.file.write_all(text)?;
         self.file.sync_data()
@@ -64,7 +63,7 @@ mod tests {
 
     // Promise exports-are-whole.
     #[test]
-    fn a_file_goes_on_after_its_last_whole_line() {
+    fn file_resumes_after_last_complete_line() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a.jsonl");
         let mut lines = LinesFile::open(&path).unwrap();

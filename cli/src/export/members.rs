@@ -1,4 +1,4 @@
-//! Rebuilds the membership history and the titles of rooms from the record.
+//! Rebuilds the membership history and the titles of rooms from the audit log.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,8 @@ use hansard_export::members::{Members, Spell, Step};
 use hansard_export::production::Title;
 use hansard_record::Record;
 
-/// Who was in these rooms when, and what they are called, for exports that have not all of their entries.
+/// Returns the membership periods and titles of the rooms in `last_seqs`, for exports that contain only some of their
+/// entries.
 pub(crate) async fn read(
     record: &Record,
     ends: &BTreeMap<ShardId, u64>,
@@ -38,7 +39,7 @@ pub(crate) async fn read(
                         Title { name: name().unwrap_or_default(), is_direct, is_group, ..Title::default() },
                     );
                 }
-                // Whoever the export is about may have left before later names were given.
+                // Omit later names, since the exported user may have left the room by then.
                 if header.kind == Kind::Renamed
                     && seq <= *last_seq
                     && let Some(title) = titles.get_mut(&room)

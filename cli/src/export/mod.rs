@@ -1,7 +1,7 @@
-//! Writes the record as JSON Lines into a folder: a file for each shard, and `manifest.json` once all is there. This
-//! module reads the record from the nodes, as a worker; `hansard_export` has the formats.
+//! Exports the audit log as JSON Lines into a directory: a file for each shard, and `manifest.json` once the export is
+//! complete. This module reads the audit log from the nodes, as a worker; `hansard_export` implements the formats.
 //!
-//! The files are their own cursor: an export resumes after the last whole line.
+//! The files serve as the cursor: an export resumes after the last complete line.
 
 pub(crate) mod attachments;
 pub(crate) mod changes;
@@ -34,7 +34,7 @@ use self::subject::Subject;
 pub(crate) struct Export {
     name: String,
     folder: PathBuf,
-    /// Only these rooms; all that is on the record if there are none.
+    /// Limits the export to these rooms. If empty, the entire audit log is exported.
     rooms: BTreeSet<RoomId>,
     /// Limits the export to the data of one user and their bots.
     subjects: Option<Mutex<Vec<Subject>>>,
@@ -43,7 +43,7 @@ pub(crate) struct Export {
 }
 
 impl Export {
-    /// An export of this name, into a folder that was made for it.
+    /// Creates an export that writes into `folder`, which must already be prepared.
     pub(crate) fn new(name: String, folder: &Path, rooms: BTreeSet<RoomId>, accounts: Vec<BTreeSet<PersonId>>) -> Self {
         Self {
             name,
@@ -55,14 +55,15 @@ impl Export {
         }
     }
 
-    /// How many entries were read, selected or not, including those of earlier runs.
+    /// Returns the number of entries read, selected or not, including those of earlier runs.
     pub(crate) fn read(&self) -> u64 {
         self.read.load(Ordering::Relaxed)
     }
 
     fn wants(&self, entry: &RecordEntry) -> bool {
         let header = &entry.header;
-        // They name nobody, and tell which of the chosen entries were made while an office was cut off.
+        // These entries identify no user, and show which of the selected entries were written while an office was
+        // isolated.
         if matches!(header.kind, Kind::OfficeAlone | Kind::OfficeBack) {
             return true;
         }
@@ -88,7 +89,7 @@ impl Worker for Export {
         let path = file_of(&self.folder, shard);
         let lines =
             block_in_place(|| LinesFile::open(&path)).map_err(|error| RecordError::Work(format!("{error:#}")))?;
-        // A user's conversations follow from entries that the file may lack, so the shard is read from its start.
+        // A user's memberships depend on entries that the file may lack, so the shard is read from its start.
         let next = if self.subjects.is_some() { 0 } else { lines.next };
         self.read.fetch_add(next, Ordering::Relaxed);
         self.files.lock().unwrap_or_else(PoisonError::into_inner).insert(shard, lines);

@@ -1,5 +1,5 @@
-//! Checks that docs/comply/entry-format.md lists the numbers that entries are hashed with, which independent verifiers need; with
-//! `HANSARD_GEN=1` it rewrites them.
+//! Checks that docs/comply/entry-format.md lists the numeric codes that go into entry hashes, which independent
+//! verifiers need. With `HANSARD_GEN=1`, rewrites the lists.
 
 use std::fs;
 use std::path::Path;
@@ -20,7 +20,7 @@ fn list(rows: impl Iterator<Item = (u16, String)>) -> String {
 }
 
 #[test]
-fn the_numbers_of_records_are_up_to_date() {
+fn documented_entry_numbers_are_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/comply/entry-format.md");
     let page = fs::read_to_string(&path).unwrap();
     let variant = |action: &Action| snake(format!("{action:?}").split([' ', '{']).next().unwrap_or_default());

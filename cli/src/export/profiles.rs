@@ -1,4 +1,5 @@
-//! Reads an export's erasures outside rooms: of profile entries in `meta`, and of refusals and claims of level 1.
+//! Reads an export's erasures outside rooms: profile entries in `meta`, and refusals and claims written at feature
+//! level 1.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -26,14 +27,14 @@ struct Line {
 }
 
 impl Line {
-    /// The index of the entry that it erases.
+    /// Returns the index of the entry that this line erases, if any.
     fn erases(&self) -> Option<u64> {
         self.target_seq.filter(|_| {
             matches!(self.kind_number.and_then(Kind::from_number), Some(Kind::ProfileErased | Kind::EntryErased))
         })
     }
 
-    /// Its action and time, unless its content is missing.
+    /// Returns the line's action and time, or `None` if its content is missing.
     fn action(&self) -> Option<(MetaAction, i64)> {
         let content = HEXLOWER.decode(self.content_hex.as_ref()?.as_bytes()).ok()?;
         let action = MetaAction::of_entry(Kind::from_number(self.kind_number?)?, &content).ok()?;
@@ -54,7 +55,7 @@ fn each_line(folder: &Path, shard: ShardId, word: &str, mut visit: impl FnMut(Li
     Ok(())
 }
 
-/// The indexes of the entries outside rooms that are marked as erased, although no later entry erases them.
+/// Returns the indexes of the entries outside rooms that are marked as erased, although no later entry erases them.
 pub(crate) fn unexplained(folder: &Path, shard: ShardId) -> Result<BTreeSet<u64>> {
     let mut missing = BTreeSet::new();
     each_line(folder, shard, "erased", |line| {
@@ -67,9 +68,9 @@ pub(crate) fn unexplained(folder: &Path, shard: ShardId) -> Result<BTreeSet<u64>
     Ok(missing)
 }
 
-/// The users of a complete export. It omits erased names, even if an earlier run exported their entries.
+/// Builds the user directory of a complete export. Omits erased names, even if an earlier run exported their entries.
 ///
-/// The cluster is no source for this: it may have erased further names since the export's last entry.
+/// The cluster cannot supply this, since it may have erased further names after the export's last entry.
 pub(crate) fn directory(folder: &Path) -> Result<Directory> {
     let (mut erased, mut directory) = (BTreeSet::<u64>::new(), Directory::default());
     each_line(folder, ShardId::META, "erased", |line| erased.extend(line.erases()))?;

@@ -1,4 +1,4 @@
-//! Fetches an export's proofs from the nodes: each record's checkpoint, and the hashes of the entries left out.
+//! Fetches an export's proofs from the nodes: each shard's checkpoint, and the hashes of the omitted entries.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -17,19 +17,20 @@ use hansard_record::{Record, Run};
 use serde::Deserialize;
 use tokio::time::{Instant, sleep};
 
-/// How long a checkpoint may take that covers what was there when the export began: they are made within a second.
+/// How long to wait for a checkpoint that covers the entries present at the export's start. Checkpoints are normally
+/// signed within a second.
 const PATIENCE: Duration = Duration::from_secs(15);
 
 /// The interval between requests for a newer checkpoint.
 const POLL: Duration = Duration::from_millis(100);
 
-/// Where a record ends for an export, and the checkpoint that says so.
+/// The size at which an export of a shard's audit log ends, and the signed checkpoint of that size.
 pub(crate) struct End {
     pub(crate) size: u64,
     pub(crate) note: Option<String>,
 }
 
-/// What [`ends`] reads from the nodes.
+/// The data that [`ends`] reads from the nodes.
 pub(crate) trait Checkpoints {
     /// The latest checkpoint of each shard.
     async fn latest(&self) -> Result<BTreeMap<ShardId, End>>;
@@ -83,7 +84,7 @@ pub(crate) async fn ends(nodes: &impl Checkpoints) -> Result<BTreeMap<ShardId, E
     }
 }
 
-/// `meta` comes last, since it defines which nodes may sign the others.
+/// Returns the latest checkpoints. Reads `meta` last, since it defines which nodes may sign the other shards.
 async fn latest_ends(record: &Record) -> Result<BTreeMap<ShardId, End>> {
     let shards = record.shards().await?;
     let others = shards.iter().filter(|shard| **shard != ShardId::META);
@@ -99,7 +100,7 @@ async fn latest_ends(record: &Record) -> Result<BTreeMap<ShardId, End>> {
 async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, End)> {
     let (least, until) = (record.size(shard).await?, Instant::now() + PATIENCE);
     let mut end = End { size: least, note: None };
-    // An empty record has nothing to be proved.
+    // An empty audit log needs no proof.
     while end.note.is_none() && least > 0 && Instant::now() < until {
         if let Some(note) = record.checkpoint(shard).await? {
             let size = Checkpoint::parse(&Note::parse(&note)?.text)?.size;
@@ -113,7 +114,7 @@ async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, End)> {
     Ok((shard, end))
 }
 
-/// Writes the proofs, and returns the shards that have one. `partly` says that the export leaves entries out.
+/// Writes the proofs, and returns the shards that have one. `is_partial` means that the export omits entries.
 pub(crate) async fn write(
     record: &Record,
     folder: &Path,
@@ -144,7 +145,7 @@ pub(crate) async fn write(
 }
 
 async fn write_ledger(record: &Record, folder: &Path, size: u64) -> Result<PathBuf> {
-    // What was chosen of it is proved as well.
+    // The proof must also cover the entries of `meta` that the export selected.
     let chosen: BTreeSet<u64> = indexes(&file_of(folder, ShardId::META))?.into_iter().collect();
     let (mut follow, mut next, mut text) = (record.follow(ShardId::META, 0), 0, Vec::new());
     while next < size {
@@ -158,10 +159,10 @@ async fn write_ledger(record: &Record, folder: &Path, size: u64) -> Result<PathB
     Ok(proofs::ledger_file(folder))
 }
 
-/// The indexes of a file's lines.
+/// Returns the entry index of each line in a file.
 fn indexes(path: &Path) -> Result<Vec<u64>> {
     #[derive(Deserialize)]
-    #[serde(expecting = "struct Place")] // What errors about a damaged file call it.
+    #[serde(expecting = "struct Place")] // The name used in error messages about a damaged file.
     struct LineIndex {
         index: u64,
     }

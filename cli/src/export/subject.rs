@@ -15,7 +15,7 @@ pub(super) struct Subject {
     groups: BTreeMap<RoomId, Group>,
 }
 
-/// The user's part in a group DM.
+/// The user's membership of a group DM.
 #[derive(Default)]
 struct Group {
     /// The seq at which the current membership began.
@@ -63,7 +63,7 @@ impl Group {
             (Kind::Renamed, _) => self.converted = self.converted.or(Some(seq)),
             _ => {}
         }
-        // An edit, deletion or reaction is included only if its message is.
+        // An edit, deletion or reaction is included only if its message is included.
         let follows_target = header.kind.tells_of_target() || header.kind == Kind::Redaction;
         let message = header.target.filter(|_| follows_target).unwrap_or(seq);
         self.converted.is_none_or(|converted| message <= converted)
@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_group_dm_is_exported_as_far_as_the_user_received_it() {
+    fn group_dm_export_contains_only_entries_the_user_received() {
         let [ann, bob] = [1, 2].map(|byte| PersonId::from_bytes([byte; 16]));
         let mut subject = Subject::new(BTreeSet::from([bob]));
         let entries = [

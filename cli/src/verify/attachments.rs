@@ -35,7 +35,7 @@ struct Attachment {
     state: Option<FileState>,
 }
 
-/// Returns the findings, and notes in `report` what cannot be decided.
+/// Returns the findings. Adds anything that cannot be checked to `report`.
 pub(super) fn check(
     folder: &Path,
     manifest: &Manifest,

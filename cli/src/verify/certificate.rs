@@ -1,5 +1,5 @@
-//! Drafts the certificate by which a qualified person makes an export evidence without testifying. The program fills in
-//! what it has computed, and leaves blanks for what only that person knows.
+//! Drafts the certificate with which a qualified person can submit an export as evidence without testifying. The draft
+//! contains the computed facts, and blanks for the facts that only the signer knows.
 
 use std::fmt::Write as _;
 use std::fs::File;
@@ -18,10 +18,10 @@ use crate::output::render;
 /// A blank for the signer to fill in.
 const OPEN: &str = "________________";
 
-/// Writes it beside an export with which nothing is wrong.
+/// Writes the draft for an export that passed verification.
 ///
 /// # Errors
-/// There is such a file: somebody may have filled it in.
+/// Fails if `file` exists, since it may already be filled in.
 pub(super) fn write(file: &Path, folder: &Path, report: &Report) -> Result<()> {
     let manifest = Manifest::read(folder)?;
     let text = text(&folder.display().to_string(), &manifest, &sums::hash(folder, "manifest.json")?, report)?;

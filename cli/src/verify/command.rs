@@ -1,4 +1,4 @@
-//! `hansard audit verify`: finds out what kind of path it was given, and runs the check for that kind.
+//! `hansard audit verify`: detects the kind of the given path, and runs the matching check.
 
 use std::path::PathBuf;
 
@@ -12,7 +12,7 @@ use crate::exit::{Exit, Failure};
 use crate::output::Output;
 use crate::parse::timestamp::time;
 
-/// `audit verify`
+/// The arguments of `hansard audit verify`.
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
     /// An export directory, a witness directory, a stopped node's data directory, or a file from `hansard audit proof`.

@@ -1,5 +1,5 @@
-//! Compares an export with whole copies of its records from elsewhere: a witness's entries, or an earlier export. A
-//! copy shows what the export lacks, and whether a shorter history is a prefix of the trusted one.
+//! Compares an export with complete, independent copies of the audit log: a witness's entries, or an earlier export. A
+//! copy reveals entries that the export omits, and whether a shorter history is a prefix of the trusted history.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -16,10 +16,10 @@ use super::lines::place;
 use super::{entry, tiles};
 use crate::output::render;
 
-/// Bytes of an entry of a witness that are its commitment.
+/// The length of the commitment at the end of each entry that a witness stores.
 const COMMITMENT: usize = 32;
 
-/// A trusted copy of the first `size` entries of one record.
+/// A trusted copy of the first `size` entries of a shard's audit log.
 pub(super) struct RecordCopy {
     pub(super) origin: Origin,
     pub(super) size: u64,
@@ -27,35 +27,35 @@ pub(super) struct RecordCopy {
 }
 
 enum CopySource {
-    /// The folder of a log, with tiles and bundles.
+    /// A witness's log directory, with tiles and entry bundles.
     Witness(PathBuf),
-    /// A file of lines.
+    /// An export's JSON Lines file.
     Export(PathBuf),
 }
 
-/// What an export shows of a record.
+/// An export's view of a shard's audit log.
 pub(super) struct ExportedRecord<'a> {
     pub(super) origin: Origin,
-    /// Its entries end before this one.
+    /// The index at which the export ends (exclusive).
     pub(super) end: u64,
-    /// The root of its tree, if it was signed.
+    /// The Merkle root, if the export has a signed checkpoint.
     pub(super) root: Option<Hash>,
     /// In a partial export: the leaf hashes of the selected entries, by index.
     pub(super) chosen: Option<&'a BTreeMap<u64, Hash>>,
-    /// Whether an entry belongs into it.
+    /// Whether an entry should be in the export.
     pub(super) wants: &'a dyn Fn(&Header) -> bool,
-    /// The time up to which it must be complete, in microseconds UTC.
+    /// The time up to which the export must be complete, in microseconds UTC.
     pub(super) due_us: i64,
 }
 
-/// What a copy says of an export.
+/// The result of comparing an export with a trusted copy.
 pub(super) struct Comparison {
     pub(super) wrong: Vec<String>,
-    /// A note about entries that the copy has from after the export's time.
+    /// A note about the copy's entries that are newer than the export.
     pub(super) later: Option<String>,
 }
 
-/// Entries that are missing.
+/// The number of missing entries, and the first of them.
 #[derive(Default)]
 struct MissingEntries {
     count: u64,
@@ -75,13 +75,14 @@ impl MissingEntries {
     }
 }
 
-/// Whether the cluster writes such entries by itself. They go on after every export, and say nothing of people.
+/// Whether the cluster writes entries of this kind automatically. They keep appearing after every export, and contain
+/// no user data.
 pub(super) fn is_housekeeping(kind: Kind) -> bool {
     matches!(kind, Kind::CursorBegun | Kind::CursorEnded | Kind::HoldsFollowed)
 }
 
 impl RecordCopy {
-    /// Opens the copy in the folder of one of a witness's logs; none if the folder has no tiles.
+    /// Opens a witness's copy of one log. Returns `None` if the directory has no tiles.
     pub(super) fn of_witness(log: &Path) -> Result<Option<Self>> {
         let text =
             fs::read_to_string(log.join("checkpoint")).with_context(|| format!("cannot read {}", log.display()))?;
@@ -92,7 +93,7 @@ impl RecordCopy {
         Ok(Some(Self { origin, size, source: CopySource::Witness(log.to_owned()) }))
     }
 
-    /// Opens the copies in an export; none unless it is complete and has all entries.
+    /// Opens an export's files as trusted copies. Returns an empty list if the export is unfinished or partial.
     pub(super) fn of_export(folder: &Path) -> Result<Vec<Self>> {
         let manifest = Manifest::read(folder)?;
         if !manifest.complete || !manifest.is_whole() {
@@ -107,7 +108,7 @@ impl RecordCopy {
         manifest.shards.iter().map(copy).collect()
     }
 
-    /// Visits each entry in order. An unreadable entry is an error of the copy, not a finding about the export.
+    /// Visits each entry in order. An unreadable entry is an error in the copy, not a finding about the export.
     fn each(&self, visit: &mut dyn FnMut(&Header, Hash)) -> Result<()> {
         match &self.source {
             CopySource::Export(path) => {
@@ -138,7 +139,7 @@ impl RecordCopy {
         Ok(())
     }
 
-    /// Finds where an export of the same record differs from this copy, and what it lacks.
+    /// Finds where an export of the same audit log differs from this copy, and which entries it omits.
     pub(super) fn compare(&self, exported: &ExportedRecord<'_>) -> Result<Comparison> {
         let (mut tree, mut root, mut other) = (Frontier::default(), None, None);
         let (mut left_out, mut cut_off, mut later) =
@@ -177,7 +178,7 @@ impl RecordCopy {
     }
 }
 
-/// The finding that a record does not begin with its trusted prefix.
+/// Formats the finding that an audit log does not begin with its trusted prefix.
 pub(super) fn written_anew(shard: ShardId, size: u64) -> String {
     format!(
         "{shard}.jsonl, entries 0 to {}: these entries differ from those signed earlier: the history was rewritten. \
@@ -186,7 +187,7 @@ pub(super) fn written_anew(shard: ShardId, size: u64) -> String {
     )
 }
 
-/// The finding that a record ends before the time up to which it must be complete.
+/// Formats the finding that an audit log ends before the time up to which it must be complete.
 pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
     format!(
         "{shard}.jsonl ends after {end} entries: {missing}. The export should include them, so this file is outdated \
@@ -194,7 +195,7 @@ pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
     )
 }
 
-/// The note that a trusted source has entries from after the export's time.
+/// Formats the note that a trusted source has entries that are newer than the export.
 pub(super) fn ends_before(shard: ShardId, end: u64, missing: &str) -> String {
     format!(
         "{shard}.jsonl ends after {end} entries, and --known has a later state: {missing}. If the export should \

@@ -20,15 +20,14 @@ use super::restored;
 use super::trusted::{TrustedState, check_cluster_ids};
 use crate::exit::Failure;
 
-/// Entries whose hashes are kept at once: a GiB of them. Longer records are read several times.
+/// The number of leaf hashes held in memory at a time (1 GiB). A longer audit log is read in several passes.
 const WINDOW: u64 = 32 << 20;
-/// Entries whose hashes are computed together.
+/// The number of entries hashed in one batch.
 const TOGETHER: usize = 512;
-/// What is to be done about a node whose data is not what it was.
+/// The advice appended to findings about modified node data.
 const ADVICE: &str =
     "keep this directory as evidence, and restart the node with --rejoin to copy the data from the other nodes";
 
-/// Checks a directory.
 pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -> Result<Report> {
     let still = OfflineStore::open(path, keys)?
         .ok_or_else(|| Failure::usage(format!("no node has ever run on {}", path.display())))?;
@@ -48,7 +47,8 @@ pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -
             report: &mut report,
             random: RandomState::new(),
         };
-        // What can't be decoded where it must be ends a node, too; here it is a finding.
+        // The storage code panics on undecodable data, which would stop a node. Here the panic is reported as a
+        // finding.
         let hook = panic::take_hook();
         panic::set_hook(Box::new(|_| {}));
         let checked = panic::catch_unwind(AssertUnwindSafe(|| record.check()));
@@ -72,20 +72,20 @@ struct Record<'a> {
     rows: &'a OfflineRows,
     known: Option<Checkpoint>,
     trusted: &'a TrustedState,
-    /// Whether the record's prefix has the root of the trusted checkpoint.
+    /// Whether the audit log's prefix has the root of the trusted checkpoint.
     same: bool,
-    /// Where it goes on after restores.
+    /// The restore statements found in the audit log.
     restored: Vec<Statement>,
     report: &'a mut Report,
     random: RandomState,
 }
 
-/// The leaves of a part of a record, on their way to their places.
+/// Collects the leaf hashes of a range of the audit log, which are read out of order.
 struct Window {
     from: u64,
     leaves: Vec<Option<Hash>>,
     waiting: Vec<Leaf>,
-    /// Sums over where entries are, by the rooms and by the record: both must say the same.
+    /// Checksums of the entries' locations, as stored with the rooms and in the audit log's index. They must be equal.
     in_rooms: u64,
     in_record: u64,
     rooms: BTreeMap<RoomId, u64>,
@@ -139,7 +139,7 @@ impl Record<'_> {
         Ok(())
     }
 
-    /// Judges by what is known from elsewhere, of this record or of the one that it goes on from after a restore.
+    /// Compares the audit log with a trusted checkpoint, which may be from before a restore.
     fn judge(&mut self, known: &Checkpoint, size: u64) {
         let from = restored::ending(&self.restored, known, self.trusted);
         if let Some(told) = from.and_then(|statement| restored::lost(statement, known)) {
@@ -159,7 +159,7 @@ impl Record<'_> {
         }
     }
 
-    /// Reads all that is stored, and computes the leaves of these entries.
+    /// Reads all stored entries, and computes the leaf hashes of entries `from..to`.
     fn read(&mut self, from: u64, to: u64) -> Result<Window, StoreError> {
         let mut window = Window {
             from,
@@ -259,7 +259,7 @@ impl Record<'_> {
         }
     }
 
-    /// Finds the entries that are not those of which the node has once made its tree.
+    /// Reports the entries whose computed hashes differ from the leaf hashes that the node stored.
     fn compare(&mut self, from: u64, leaves: &[Hash]) -> Result<(), StoreError> {
         let mut wrong = HashSet::new();
         for (row, number) in leaves.chunks_exact(256).zip(from / 256..) {

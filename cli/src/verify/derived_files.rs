@@ -1,5 +1,5 @@
-//! Checks what an export derives from its lines, and people read first: attachments, e-mails, pages, RSMF, names, and
-//! the state in each line.
+//! Verifies the parts of an export that are derived from its lines, and that reviewers usually read: attachments,
+//! e-mails, HTML pages, RSMF files, names, and each line's state.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -19,7 +19,7 @@ const FORMATS: [&str; 3] = ["eml", "html", "rsmf"];
 
 /// Compares the derived files with the lines.
 pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> Result<()> {
-    // Where lines are wrong, all that is made of them is, too.
+    // If the lines are invalid, there is no point in checking the files derived from them.
     if !report.wrong.is_empty() {
         return Ok(());
     }
@@ -78,7 +78,8 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, report: &mut Report) -> 
     Ok(())
 }
 
-/// Finds e-mails, pages and lines that no comparison covers, because they are hidden or in another directory.
+/// Finds e-mail, HTML, RSMF and JSON Lines files that no comparison covers, because they are hidden or in another
+/// directory.
 fn stray_files(folder: &Path, manifest: &Manifest) -> Result<Vec<String>> {
     let listed = sums::files(folder)?;
     let is_covered = |name: &String| match name.split_once('/') {
@@ -118,7 +119,7 @@ fn erasures_outside_rooms(folder: &Path, manifest: &Manifest, shard: ShardId, re
     Ok(())
 }
 
-/// Finds what no exporter writes, and what would let forged content pass the comparison of files.
+/// Finds anomalies that no exporter produces, and that could let forged content pass the file comparison.
 fn irregularities(folder: &Path, manifest: &Manifest) -> Vec<String> {
     let links = FORMATS.into_iter().chain([attached::FOLDER]).filter(|name| folder.join(name).is_symlink());
     let mut wrong: Vec<String> = links.map(|name| format!("{name} was replaced with a symbolic link")).collect();
@@ -165,7 +166,7 @@ fn renderings(
     Ok(wrong)
 }
 
-/// Compares what lines say has become of their entries with the entries that changed them.
+/// Compares each line's stated state with the entries that changed it.
 fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Report) -> Result<()> {
     let (mut gone, mut earlier) = (0, 0);
     for differs in changes::compare(&file_of(folder, shard), manifest.has_whole_rooms())? {
@@ -176,7 +177,7 @@ fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Repor
                  again"
             )),
             Expected::Text => gone += 1,
-            // Earlier releases went on with an export, and left lines as they were.
+            // Earlier releases did not update existing lines when they resumed an export.
             Expected::State { was_so: true, .. } if manifest.release.is_empty() && manifest.people.is_empty() => {
                 earlier += 1
             }
