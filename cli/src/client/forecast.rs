@@ -1,4 +1,4 @@
-//! `hansard cluster forecast`: projects storage and its cost over some years from the measured growth.
+//! `hansard cluster forecast`: projects storage use and cost over several years from the measured growth.
 
 use chrono::Utc;
 use clap::Args;
@@ -9,19 +9,17 @@ use serde_json::{Value, json};
 use crate::output::{Output, print, render};
 use crate::settings::worker::open_file_store;
 
-/// Seconds of a year.
 const YEAR: f64 = 365.0 * 86_400.0;
 
-/// Less than this many seconds say little of a year.
+/// A measurement period shorter than this many seconds is too short for a reliable yearly forecast.
 const LITTLE: u64 = 7 * 86_400;
 
-/// Bytes of a search index for each entry: measured for messages, and other entries have fewer words.
+/// The size of a search index per entry, in bytes. It was measured for messages; other entries have fewer words.
 const INDEX_BYTES: f64 = 108.0;
 
-/// What a price is for.
+/// The number of bytes that `--price` refers to.
 const GB: f64 = 1e9;
 
-/// `cluster forecast`
 #[derive(Debug, Args)]
 pub(crate) struct ForecastArgs {
     /// The number of years to forecast.
@@ -47,37 +45,37 @@ fn parse_price(text: &str) -> Result<f64, String> {
     price.ok_or_else(|| "expected a price per GB per month, such as 0.08".to_owned())
 }
 
-/// Bytes that an entry takes on each replica's disk, its indexes included.
+/// Returns the average size of an entry on each replica's disk, in bytes, including its indexes.
 fn entry_bytes(shard: &ShardMeasures) -> f64 {
     shard.bytes as f64 / shard.entries.max(1) as f64
 }
 
-/// Entries that a year adds, if it goes on as it did.
+/// Returns the number of entries added per year at the recent rate.
 fn year_entries(shard: &ShardMeasures) -> f64 {
     shard.recent_entries as f64 / shard.recent_seconds.max(1) as f64 * YEAR
 }
 
-/// Bytes that a year adds on each replica's disk, if it goes on as it did.
+/// Returns the bytes added per year to each replica's disk at the recent rate.
 fn year_bytes(shard: &ShardMeasures) -> f64 {
     year_entries(shard) * entry_bytes(shard)
 }
 
-/// What the whole cluster comes to.
+/// The totals over all shards of the cluster.
 #[derive(Debug)]
 struct Sum {
     people: u64,
     rooms: u64,
-    /// Of all shards, once.
+    /// The size of one copy of all shards.
     bytes: f64,
     bytes_on_disks: f64,
     year_bytes: f64,
-    /// On all disks together.
+    /// The yearly growth of all replicas together.
     year_bytes_on_disks: f64,
     measured_seconds: u64,
     index: Part,
 }
 
-/// What is stored for one purpose, of which there is more each year.
+/// The current size and yearly growth of one category of stored data, such as backups.
 #[derive(Clone, Copy, Debug, Default)]
 struct Part {
     bytes: f64,
@@ -97,19 +95,19 @@ impl Part {
         self.bytes + self.year_bytes * f64::from(years)
     }
 
-    /// Each month is paid by what there is then.
+    /// Returns the total cost over `years`, charging each month for the size in that month.
     fn cost(self, years: u32, price: f64) -> f64 {
         f64::midpoint(self.bytes, self.bytes_after(years)) / GB * price * 12.0 * f64::from(years)
     }
 }
 
-/// All that is stored, by purpose. `files`: what is in their store, if that was looked at.
+/// Returns the stored data by category. `files` is the usage of the file store, if it was measured.
 fn parts(sum: &Sum, files: Option<Part>, args: &ForecastArgs) -> Vec<(&'static str, Part)> {
     let (record, once) = (
         Part { bytes: sum.bytes_on_disks, year_bytes: sum.year_bytes_on_disks },
         Part { bytes: sum.bytes, year_bytes: sum.year_bytes },
     );
-    // Backups have no files: their store is copied once beside them.
+    // Backups do not contain attached files, so add a single copy of the file store.
     let backups = once.times(args.backups).with(files.filter(|_| args.backups > 0).unwrap_or_default());
     let mut parts = vec![("record", record), ("search", sum.index.times(args.indexes))];
     parts.extend(files.map(|files| ("files", files)));
@@ -117,7 +115,7 @@ fn parts(sum: &Sum, files: Option<Part>, args: &ForecastArgs) -> Vec<(&'static s
     parts
 }
 
-/// What is in the store of files, and what a year adds, as in the time that was measured.
+/// Measures the size of the file store, and extrapolates its yearly growth from the last `measured_seconds`.
 async fn measure_files(place: &str, measured_seconds: u64) -> anyhow::Result<Part> {
     let since_s = Utc::now().timestamp().saturating_sub_unsigned(measured_seconds);
     let Size { bytes, recent_bytes } = open_file_store(place)?.size(since_s).await?;
@@ -142,7 +140,7 @@ fn sum(shards: &[ShardMeasures]) -> Sum {
     }
 }
 
-/// Prints it.
+/// Prints the forecast.
 pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &ForecastArgs) -> anyhow::Result<()> {
     let sum = sum(shards);
     let files = match &args.files {
@@ -226,7 +224,7 @@ pub(super) async fn show(output: Output, shards: &[ShardMeasures], args: &Foreca
     Ok(())
 }
 
-/// Bytes for people.
+/// Formats a byte count with a binary unit, such as `1.5 KiB`.
 fn size(bytes: f64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];
     let power = if bytes < 1_024.0 { 0 } else { (bytes.log2() / 10.0) as usize }.min(units.len() - 1);
@@ -239,18 +237,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_year_is_reckoned_from_the_last_month_and_what_entries_weigh() {
+    fn yearly_growth_is_extrapolated_from_recent_entries() {
         let month = ShardMeasures { replicas: 3, recent_seconds: 30 * 86_400, ..ShardMeasures::default() };
         let meta = ShardMeasures { people: 10, ..month.clone() };
         let rooms = ShardMeasures { entries: 1_000, bytes: 400_000, rooms: 4, recent_entries: 300, ..month };
         let sum = sum(&[meta, rooms]);
-        // 10 entries a day, of 400 bytes.
+        // The shard grows by 10 entries a day, of 400 bytes each.
         assert_eq!((sum.year_bytes.round(), sum.year_bytes_on_disks.round()), (1_460_000.0, 4_380_000.0));
         assert_eq!((sum.people, sum.rooms, sum.measured_seconds), (10, 4, 30 * 86_400));
     }
 
     #[test]
-    fn years_are_paid_by_what_there_is_in_each_month() {
+    fn cost_is_based_on_average_stored_size() {
         let year = 365 * 86_400;
         let shard = ShardMeasures { replicas: 3, entries: 1_000, bytes: 1_000_000_000, ..ShardMeasures::default() };
         let sum = sum(&[ShardMeasures { recent_entries: 1_000, recent_seconds: year, ..shard }]);
@@ -267,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_are_told_in_the_unit_that_fits() {
+    fn sizes_are_formatted_in_the_largest_fitting_unit() {
         let told = [0.0, 1_023.0, 1_536.0, 5e9, 3e15].map(size);
         assert_eq!(told, ["0 B", "1023 B", "1.5 KiB", "4.7 GiB", "2728.5 TiB"]);
     }

@@ -1,4 +1,4 @@
-//! `hansard group`: the groups that people make themselves, to mention them.
+//! `hansard group`: manages the groups that users create for mentions.
 
 use anyhow::Result;
 use clap::{Args, Subcommand};
@@ -11,7 +11,6 @@ use crate::exit::Failure;
 use crate::lookup::people::{NameCache, is_id, person_id, person_ids};
 use crate::output::{Output, print, render};
 
-/// `group …`
 #[derive(Debug, Args)]
 pub(crate) struct GroupArgs {
     #[command(flatten)]
@@ -73,7 +72,6 @@ enum GroupCommand {
     },
 }
 
-/// Runs a group command.
 pub(crate) async fn run(args: &GroupArgs) -> Result<()> {
     let (client, output) = (&args.repeat.with(args.options.connect().await?), args.options.output);
     match &args.command {
@@ -119,7 +117,7 @@ async fn groups(client: &Client, member: &str) -> Result<Vec<CustomGroup>> {
     Ok(pages::all(page).await?)
 }
 
-/// The id of a group that is given by its id, or of a custom one by its name.
+/// Resolves a group id, or the name of a user-created group, to the group's id.
 pub(super) async fn group_id(client: &Client, group: &str) -> Result<String> {
     if is_id(group) {
         return Ok(group.to_owned());

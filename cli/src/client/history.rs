@@ -16,11 +16,12 @@ use crate::output::print::{self, shell_word};
 use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
 
-/// The most that a page may hold.
+/// The maximum number of events in one page.
 const PAGE: usize = 1_000;
 
-/// Prints a part of a room's history, oldest first, and how old the view is if it may have an age. People get the newest part unless they
-/// ask for another, messages as they read now, and are told how to get more.
+/// Prints a part of a room's history, oldest first, and the data's age if a stale read was allowed.
+///
+/// Table output defaults to the newest events, applies edits to the messages, and shows the command for reading more.
 pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let for_people = args.options.output == Output::Table;
@@ -62,7 +63,7 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
         );
     }
     if args.max_staleness.is_some() {
-        // Not among the events, which a program may read.
+        // Print to stderr, because a program may be parsing the events on stdout.
         eprintln!("(the data is at most {:.3} s old)", reader.age.as_secs_f64());
     }
     Ok(())
@@ -72,35 +73,35 @@ fn tell_more(args: &HistoryArgs, which: &str, flag: &str, seq: u64) {
     eprintln!("({which} messages: hansard history {} {flag} {seq} --limit {})", shell_word(&args.room), args.limit);
 }
 
-/// What was read, oldest first.
+/// The events and gaps that were read, oldest first.
 #[derive(Default)]
 struct Part {
     events: Vec<Event>,
     gaps: Vec<Gap>,
-    /// Where the next part backwards ends, if there is one.
+    /// The `--before` value for reading older events, if there are any.
     older: Option<u64>,
-    /// Where the next part forwards begins, if there is one.
+    /// The `--after` value for reading newer events, if there are any.
     newer: Option<u64>,
 }
 
-/// Reads page by page.
+/// Reads a room's history page by page.
 struct Reader<'a> {
     client: &'a Client,
     /// The room's id.
     room: String,
     args: &'a HistoryArgs,
-    /// Of the oldest view among the pages.
+    /// The highest staleness among the pages read so far.
     age: Duration,
-    /// The time of the oldest page, if the room can't be reached, seconds since 1970.
+    /// If the room is unreachable, the time of the most outdated page, in seconds since the Unix epoch.
     as_of_s: Option<i64>,
-    /// By message.
+    /// Reaction counts, keyed by the message's seq.
     reactions: HashMap<u64, Vec<ReactionCount>>,
-    /// By the message that began the thread.
+    /// Reply counts, keyed by the seq of the thread's first message.
     replies: HashMap<u64, u64>,
 }
 
 impl Reader<'_> {
-    /// A page of at most so many events.
+    /// Fetches a page of at most `max_events` events.
     async fn page(&mut self, most: usize, after: u64, before: u64) -> anyhow::Result<ListHistoryResponse> {
         let size = most.min(PAGE) as i32;
         let reading = async {
@@ -154,7 +155,7 @@ impl Reader<'_> {
         Ok(part)
     }
 
-    /// Puts the newest text in the place of that of each message that was edited.
+    /// Replaces the text of each edited message with its latest version.
     async fn put_edits(&mut self, events: &mut [Event]) -> anyhow::Result<()> {
         let edits = events.iter().filter(|event| event.kind == "edit");
         let mut texts: HashMap<u64, String> = edits.map(|edit| (edit.seq, edit.text.clone())).collect();

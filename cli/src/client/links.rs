@@ -1,4 +1,4 @@
-//! Shows in `hansard cluster status` which sites reach each other.
+//! The table in `hansard cluster status` that shows which sites can reach each other.
 
 use std::collections::BTreeSet;
 
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_link_is_direct_relayed_down_or_unknown() {
+    fn link_is_reported_as_direct_relayed_down_or_unknown() {
         let node = |(id, site): (u64, &str)| Node {
             id,
             site: site.into(),

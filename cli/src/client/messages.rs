@@ -20,7 +20,7 @@ use crate::output::print::{self, ReaderGone};
 use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
 
-/// Says something, or each line of standard input, one after the other so that their order is kept.
+/// Sends a message, or each line of standard input as a message. Lines are sent one at a time to preserve their order.
 pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
     let text = args.text.as_deref().unwrap_or_default();
     if text == "-" && args.repeat.request_id.is_some() {
@@ -43,7 +43,7 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
             continue;
         }
         match say(&client, &args.options, &room, &draft.clone().with_text(line), send_at).await {
-            // What is left is to be said all the same.
+            // Keep sending the remaining lines even if stdout was closed.
             Err(error) if error.is::<ReaderGone>() => {}
             sent => sent?,
         }
@@ -51,7 +51,7 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Says something now or at `send_at`, and prints where it stands.
+/// Sends a message now or schedules it for `send_at`, and prints its room and seq.
 pub(super) async fn say(
     client: &Client,
     options: &ConnectArgs,
@@ -77,7 +77,7 @@ pub(super) async fn say(
     Ok(())
 }
 
-/// Puts a new text in the place of a message.
+/// Replaces the text of a message.
 pub(crate) async fn edit(args: &EditArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let draft = args.mentions.draft(&client, &args.text).await?;
@@ -85,7 +85,7 @@ pub(crate) async fn edit(args: &EditArgs) -> anyhow::Result<()> {
     show_commit(&args.options, &commit)
 }
 
-/// Hides a message.
+/// Deletes a message. Its text stays in the audit log.
 pub(crate) async fn redact(args: &RedactArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let commit = client.redact(&room_id(&client, &args.room).await?, args.seq, &args.reason).await?;
@@ -93,14 +93,14 @@ pub(crate) async fn redact(args: &RedactArgs) -> anyhow::Result<()> {
     show_commit(&args.options, &commit)
 }
 
-/// Reacts to a message, or no longer.
+/// Adds or removes a reaction.
 pub(crate) async fn react(args: &ReactArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let commit = client.react(&room_id(&client, &args.room).await?, args.seq, &args.reaction, args.remove).await?;
     show_commit(&args.options, &commit)
 }
 
-/// Shows who reacts to a message.
+/// Lists the users who reacted to a message.
 pub(crate) async fn reactions(args: &ReactionsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let room = room_id(&client, &args.room).await?;
@@ -119,7 +119,7 @@ pub(crate) async fn reactions(args: &ReactionsArgs) -> anyhow::Result<()> {
     render::table(&["person", "reactions"], rows)
 }
 
-/// Sets or clears the mark "unread from here".
+/// Marks a room as unread from a message onwards, or clears the mark.
 pub(crate) async fn mark_unread(args: &MarkUnreadArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     client.mark_unread(&room_id(&client, &args.room).await?, args.seq.unwrap_or(0)).await?;
@@ -130,12 +130,13 @@ pub(crate) async fn mark_unread(args: &MarkUnreadArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Moves the read mark.
+/// Marks a room as read up to a message.
 pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
     let seq = client.mark_read(&room, args.seq).await?;
-    // A terminal shows replies among the room's messages. Clusters of earlier releases name none here.
+    // The CLI shows thread replies among the room's messages, so mark the replies as read too. Clusters that run
+    // earlier releases report no unread replies.
     if client.unread(std::slice::from_ref(&room), 1, "").await?.unread.iter().any(|it| !it.reply_seqs.is_empty()) {
         client.mark_replies_read(&room, 0, seq).await?;
     }
@@ -145,7 +146,7 @@ pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Shows what is unread.
+/// Prints the unread counts of the caller's rooms.
 pub(crate) async fn unread(args: &UnreadArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let mut wanted = Vec::with_capacity(args.rooms.len());

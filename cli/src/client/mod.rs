@@ -1,5 +1,5 @@
-//! The commands for talking and for operating a cluster. They reach a router through the SDK, but for `operator invite`
-//! and `policy rehearse`, which ask nodes.
+//! The commands for messaging and for operating a cluster. They connect to a router through the SDK, except `operator
+//! invite` and `policy dry-run`, which contact nodes directly.
 
 mod abuse;
 mod advice;
@@ -42,7 +42,7 @@ pub(crate) use cluster::show as show_status;
 
 use crate::exit::Exit;
 
-/// Runs a command to its end. What the cluster refuses is a [`hansard_client::ClientError`].
+/// Runs a client command. A refusal by the cluster is returned as a [`hansard_client::ClientError`].
 pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
     match command {
         ClientCommand::Room(args) => rooms::run(&args.options, &args.repeat, args.command).await,
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn takes_options_anywhere() {
+    fn connection_options_parse_before_or_after_subcommand() {
         for line in [
             "hansard room create ops --public --router http://a:1,http://b:2 --token t --output json",
             "hansard room --router http://a:1,http://b:2 --output json --token t create ops --public",
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn tails_from_the_first_entry_unless_told() {
+    fn tail_starts_at_first_entry_by_default() {
         let from = |line: &str| match parse(line).unwrap() {
             ClientCommand::Tail(tail) => tail.from,
             other => panic!("{other:?}"),

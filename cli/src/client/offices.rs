@@ -12,10 +12,10 @@ use crate::connect::ConnectArgs;
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
 
-/// The lease of a new office, unless another is given: a working day.
+/// The default lease of a new office: one working day.
 const LEASE: Duration = Duration::from_secs(8 * 3_600);
 
-/// What to do with an office.
+/// The subcommands of `hansard cluster office`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum OfficeCommand {
     /// Assign shards to an office, so that its rooms keep working during a network partition.
@@ -28,7 +28,7 @@ pub(crate) enum OfficeCommand {
     Set(SetArgs),
 }
 
-/// What shall hold for an office.
+/// The office settings to change.
 #[derive(Debug, Args)]
 pub(crate) struct SetArgs {
     /// The office's name: the `site` setting of its nodes and routers.
@@ -59,7 +59,7 @@ pub(crate) struct SetArgs {
     copies: Option<bool>,
 }
 
-/// The form of a home.
+/// The placement of a shard's voters relative to its home office.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum FormName {
     /// Two voters in the office and one off-site.
@@ -86,7 +86,7 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeC
     operator::show(client, options, act.as_slice()).await
 }
 
-/// Says what each mode puts at risk, and marks the chosen one.
+/// Describes the data that each ack mode puts at risk, and marks the requested mode.
 pub(super) fn risks(office: &Office, strict: bool) -> String {
     let [strict, standard, local] = [strict && !office.ack_at_home, !strict && !office.ack_at_home, office.ack_at_home]
         .map(|is_chosen| if is_chosen { '*' } else { ' ' });
@@ -106,8 +106,9 @@ fn changed(before: Office, args: SetArgs) -> Office {
         FormName::Inside => HomeForm::Inside,
     });
     let alone = args.alone.map(duration).or(before.alone).unwrap_or(duration(LEASE));
-    // A time that was the whole lease stays that, and none is longer than the lease.
-    let sign_in = before.sign_in.filter(|span| before.sign_in != before.alone && span.seconds < alone.seconds);
+    // Keep the previous sign-in period only if it was shorter than the old lease and is shorter than the new lease.
+    // Otherwise leave it unset, which means the entire lease.
+    let sign_in = before.sign_in.filter(|period| before.sign_in != before.alone && period.seconds < alone.seconds);
     Office {
         site: args.site,
         shards: args.shards.unwrap_or(before.shards),
@@ -154,7 +155,8 @@ pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     )
 }
 
-/// Whether a shard has the voters of its form at home, its leader too, and a copy outside.
+/// Returns whether a shard has finished moving to its home office: the leader and the required number of voters are
+/// there, and it has an off-site replica.
 fn is_at_home(status: &GetClusterStatusResponse, shard: &Shard) -> bool {
     let is_there = |id: &u64| status.nodes.iter().any(|node| node.id == *id && node.site == shard.home);
     let wanted = if shard.form() == HomeForm::Inside { 3 } else { 2 };
@@ -162,12 +164,12 @@ fn is_at_home(status: &GetClusterStatusResponse, shard: &Shard) -> bool {
     shard.voters.iter().filter(|id| is_there(id)).count() == wanted && is_there(&shard.leader) && has_copy
 }
 
-/// A shard's home, for a table.
+/// Formats a shard's home office for a table cell.
 pub(super) fn home(shard: &Shard) -> String {
     if shard.home.is_empty() { "-".to_owned() } else { format!("{} ({})", shard.home, form(shard.form())) }
 }
 
-/// What an act asks for, in words.
+/// Describes an approval request to change an office's settings.
 pub(super) fn words(office: &Office, strict: Option<bool>) -> String {
     let Office { site, shards, .. } = office;
     let (form, alone, sign_in) = (form(office.form()), span(office.alone), span(office.sign_in));
@@ -189,9 +191,9 @@ fn form(form: HomeForm) -> &'static str {
     }
 }
 
-/// A span in the largest unit that it has whole ones of.
-fn span(span: Option<prost_types::Duration>) -> String {
-    let seconds = span.map_or(0, |span| span.seconds);
+/// Formats a duration in the largest unit that divides it evenly.
+fn span(duration: Option<prost_types::Duration>) -> String {
+    let seconds = duration.map_or(0, |duration| duration.seconds);
     let whole = [(86_400, 'd'), (3_600, 'h'), (60, 'm')].into_iter().find(|(of, _)| seconds > 0 && seconds % of == 0);
     let (of, unit) = whole.unwrap_or((1, 's'));
     format!("{}{unit}", seconds / of)

@@ -1,4 +1,4 @@
-//! `hansard operator`: invites, adds and removes operators, and confirms the acts that need two people.
+//! `hansard operator`: invites, adds and removes operators, and lists, approves and rejects approval requests.
 
 use std::path::{Path, PathBuf};
 
@@ -16,15 +16,13 @@ use crate::lookup::offices::warn_of_unreached;
 use crate::lookup::people::{NameCache, person_id_to_restrict};
 use crate::output::{Output, print, render};
 
-/// `operator …`
 #[derive(Debug, Args)]
 pub(crate) struct OperatorArgs {
     #[command(subcommand)]
     pub(crate) command: OperatorCommand,
 }
 
-/// Who operates the cluster, and what operators do about accounts that do harm. Giving somebody the role, or taking it, waits for a second
-/// operator's yes; where there is none, for a day.
+/// The subcommands of `hansard operator`, which manage operators, approval requests and abusive accounts.
 #[derive(Debug, Subcommand)]
 pub(crate) enum OperatorCommand {
     /// Print an invitation link for an operator account. Run this on the machine of a running node.
@@ -64,7 +62,6 @@ pub(crate) enum OperatorCommand {
     Abuse(AbuseCommand),
 }
 
-/// Which acts.
 #[derive(Debug, Args)]
 pub(crate) struct ActsArgs {
     #[command(flatten)]
@@ -74,7 +71,7 @@ pub(crate) struct ActsArgs {
     open: bool,
 }
 
-/// About whom.
+/// The arguments of `operator add` and `operator remove`.
 #[derive(Debug, Args)]
 pub(crate) struct PersonArgs {
     #[command(flatten)]
@@ -85,7 +82,6 @@ pub(crate) struct PersonArgs {
     person: String,
 }
 
-/// Whose clocks.
 #[derive(Debug, Args)]
 pub(crate) struct ClocksArgs {
     #[command(flatten)]
@@ -94,7 +90,7 @@ pub(crate) struct ClocksArgs {
     repeat: RepeatArgs,
 }
 
-/// Which act.
+/// The arguments of `operator approve` and `operator refuse`.
 #[derive(Debug, Args)]
 pub(crate) struct ActArgs {
     #[command(flatten)]
@@ -106,7 +102,6 @@ pub(crate) struct ActArgs {
     act: String,
 }
 
-/// Runs an operator command.
 pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
     let command = match command {
         OperatorCommand::Abuse(command) => return abuse::run(command).await,
@@ -115,7 +110,7 @@ pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
     let (options, client, act) = match &command {
         OperatorCommand::Abuse(_) => unreachable!("handled above"),
         OperatorCommand::Invite { data, url } => return invite(data.as_deref(), url).await,
-        OperatorCommand::Acts(args) => return acts(args).await,
+        OperatorCommand::Acts(args) => return list_approvals(args).await,
         OperatorCommand::Add(args) | OperatorCommand::Remove(args) => {
             let client = args.repeat.with(args.options.connect().await?);
             let person = person_id_to_restrict(&client, &args.person).await?;
@@ -162,7 +157,7 @@ fn own_data() -> PathBuf {
     here.iter().find(|path| path.is_dir()).unwrap_or(&here[0]).clone()
 }
 
-async fn acts(args: &ActsArgs) -> anyhow::Result<()> {
+async fn list_approvals(args: &ActsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let (mut all, mut token) = (Vec::new(), String::new());
     loop {
@@ -175,7 +170,8 @@ async fn acts(args: &ActsArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Whether nobody had to say yes to a link for another password: the day in which others can say no was not over.
+/// Returns whether a password reset was completed by e-mailing the link. Such a request ends without an approver, and
+/// before the one-day waiting period is over.
 fn went_by_mail(act: &Act) -> bool {
     const DAY_S: i64 = 24 * 3_600;
     let is_reset = matches!(act.what.as_ref().and_then(|what| what.deed.as_ref()), Some(Deed::ResetPassword(_)));
@@ -183,10 +179,10 @@ fn went_by_mail(act: &Act) -> bool {
     is_reset && act.ended_by.is_empty() && took_s.is_some_and(|took_s| took_s < DAY_S)
 }
 
-/// Prints the result of a command, and the next step if a second operator has to approve it.
+/// Prints approval requests, and the next step for those that a second operator has to approve.
 pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs, acts: &[Act]) -> anyhow::Result<()> {
     list(client, options, acts).await?;
-    // Standard output stays as scripts expect it.
+    // Print to stderr, so that stdout keeps the format that scripts expect.
     acts.iter().filter_map(next_step).for_each(|step| eprintln!("{step}"));
     Ok(())
 }

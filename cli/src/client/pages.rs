@@ -1,11 +1,12 @@
-//! Reads lists page by page.
+//! Helpers for reading paginated lists.
 
 use hansard_client::ClientError;
 
-/// The most that a page may hold.
+/// The maximum number of items in one page.
 const PAGE: usize = 1_000;
 
-/// The first `limit` items of a list. `page` takes a page's size and token, and gives its items and the next token.
+/// Fetches the first `limit` items of a list. `page` takes a page size and a page token, and returns the page's items
+/// and the next token.
 pub(super) async fn first<T>(
     limit: usize,
     page: impl AsyncFn(i32, &str) -> Result<(Vec<T>, String), ClientError>,
@@ -21,7 +22,7 @@ pub(super) async fn first<T>(
     }
 }
 
-/// All items of a list.
+/// Fetches all items of a list.
 pub(super) async fn all<T>(
     page: impl AsyncFn(i32, &str) -> Result<(Vec<T>, String), ClientError>,
 ) -> Result<Vec<T>, ClientError> {

@@ -1,4 +1,4 @@
-//! `hansard people`: lists, finds, invites and locks out people, and manages bots.
+//! `hansard people`: lists, finds, invites and deactivates users, and manages bots.
 
 use std::{collections::HashSet, time::Duration};
 
@@ -15,11 +15,11 @@ use crate::lookup::people::{person_id, person_id_to_restrict};
 use crate::output::{Output, print, render};
 use crate::parse::timestamp::time;
 
-/// How many people a page asks for.
+/// The number of users to request per page.
 const PAGE: i32 = 1_000;
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
-/// What to do with people; without it all are listed.
+/// The subcommands of `hansard people`. Without a subcommand, all users are listed.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PeopleCommand {
     /// Find users by name, user name or e-mail address.
@@ -123,7 +123,7 @@ pub(crate) enum PeopleCommand {
     },
 }
 
-/// Where somebody belongs.
+/// A user's zone, as given on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ZoneName {
     /// Employees.
@@ -144,7 +144,7 @@ impl From<ZoneName> for Zone {
     }
 }
 
-/// Minutes of the day.
+/// Parses quiet hours such as `22:00-07:00` into a start and an end, in minutes since midnight.
 fn parse_quiet(text: &str) -> Result<(i32, i32), String> {
     let minutes = |time: &str| {
         let (hours, minutes) = time.trim().split_once(':')?;
@@ -155,7 +155,7 @@ fn parse_quiet(text: &str) -> Result<(i32, i32), String> {
     parts.ok_or_else(|| "expected a range of times such as 22:00-07:00".to_owned())
 }
 
-/// Lists people, or does something with them.
+/// Runs a subcommand. Without a subcommand, lists all users.
 pub(crate) async fn run(
     options: &ConnectArgs,
     repeat: &RepeatArgs,
@@ -239,7 +239,7 @@ pub(crate) async fn run(
     show(options, vec![person])
 }
 
-/// Lists bots whose owner has gone.
+/// Lists active bots whose owner is deactivated.
 async fn ownerless(client: &Client, options: &ConnectArgs) -> anyhow::Result<()> {
     let (mut bots, mut gone, mut token) = (Vec::new(), HashSet::new(), String::new());
     loop {
@@ -255,7 +255,7 @@ async fn ownerless(client: &Client, options: &ConnectArgs) -> anyhow::Result<()>
     show(options, bots)
 }
 
-/// Prints the link by which somebody comes in.
+/// Creates an invitation and prints its link.
 async fn invite(
     client: &Client,
     options: &ConnectArgs,

@@ -1,4 +1,4 @@
-//! `hansard face` and `hansard emoji`.
+//! `hansard avatar` and `hansard emoji`.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -16,12 +16,11 @@ use crate::exit::Failure;
 use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
 
-/// The largest file that is read: more than a camera's photo takes.
+/// The maximum size of an input image, chosen to exceed the size of a camera photo.
 const MAX_FILE_BYTES: usize = 32 << 20;
-/// What a picture is shrunk to, so that its request fits into a session's frame.
+/// The size to which an image is shrunk, so that the request fits into one session frame.
 const MAX_SENT_BYTES: usize = 48 << 10;
 
-/// `face …`
 #[derive(Debug, Args)]
 pub(crate) struct FaceArgs {
     #[command(flatten)]
@@ -53,7 +52,6 @@ enum FaceCommand {
     },
 }
 
-/// `emoji …`
 #[derive(Debug, Args)]
 pub(crate) struct EmojiArgs {
     #[command(flatten)]
@@ -89,7 +87,7 @@ enum EmojiCommand {
     },
 }
 
-/// Runs a command about a person's picture.
+/// Runs a subcommand of `hansard avatar`.
 pub(crate) async fn face(args: &FaceArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let person = match &args.command {
@@ -103,7 +101,7 @@ pub(crate) async fn face(args: &FaceArgs) -> Result<()> {
     if args.options.output == Output::Json { render::message(&person) } else { Ok(()) }
 }
 
-/// Runs a command about custom emoji.
+/// Runs a subcommand of `hansard emoji`.
 pub(crate) async fn emoji(args: &EmojiArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     match &args.command {
@@ -130,7 +128,7 @@ async fn list_emoji(client: &Client, output: Output) -> Result<()> {
     )
 }
 
-/// The picture of a file, small enough to be sent.
+/// Reads an image file and shrinks it to at most `MAX_SENT_BYTES`.
 async fn shrunk(path: &Path, icon: Icon) -> Result<Vec<u8>> {
     let (shown, mut bytes) = (path.display(), Vec::new());
     let read = File::open(path).and_then(|file| file.take(MAX_FILE_BYTES as u64 + 1).read_to_end(&mut bytes));

@@ -1,4 +1,4 @@
-//! `hansard policy …` and `hansard contact …`: who may talk to whom.
+//! `hansard policy` and `hansard contact`: control which users may communicate with each other.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, UNIX_EPOCH};
@@ -19,7 +19,6 @@ use crate::settings::worker::WorkerArgs;
 
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
-/// `policy …`
 #[derive(Debug, Args)]
 pub(crate) struct PolicyArgs {
     #[command(flatten)]
@@ -30,11 +29,11 @@ pub(crate) struct PolicyArgs {
     command: PolicyCommand,
 }
 
-/// Where two people who are no approved contact are together all the same.
+/// Explains which rooms two users can share while they are not approved contacts.
 const SHARED_ROOMS: &str = "Until then, they can share only rooms for which one of them is approved. Rooms that they shared before feature \
      level 3 also remain, until the next policy is approved.";
 
-/// The rule book: who may talk to whom. docs/administer/policy-file.md says how one is written.
+/// The subcommands of `hansard policy`. The file format is described in docs/administer/policy-file.md.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PolicyCommand {
     /// Print the active policy as TOML, which you can edit and propose.
@@ -86,7 +85,6 @@ pub(crate) enum PolicyCommand {
     },
 }
 
-/// `contact …`
 #[derive(Debug, Args)]
 pub(crate) struct ContactArgs {
     #[command(flatten)]
@@ -97,7 +95,7 @@ pub(crate) struct ContactArgs {
     command: ContactCommand,
 }
 
-/// Contacts, by which people talk where the rule book asks for somebody's yes.
+/// The subcommands of `hansard contact`. A contact lets two users communicate where the policy requires approval.
 #[derive(Debug, Subcommand)]
 pub(crate) enum ContactCommand {
     /// Request permission to contact a user. The response does not reveal whether the user exists.
@@ -148,19 +146,18 @@ pub(crate) enum ContactCommand {
     },
 }
 
-/// Seconds since 1970.
+/// Parses an RFC 3339 time into seconds since the Unix epoch.
 fn parse_time(text: &str) -> Result<u64, String> {
     let time = chrono::DateTime::parse_from_rfc3339(text).ok().and_then(|time| u64::try_from(time.timestamp()).ok());
     time.ok_or_else(|| "expected a time such as 2026-03-01T12:00:00Z".to_owned())
 }
 
-/// A file's text, or standard input's.
+/// Reads a policy from a file, or from standard input if the path is `-`.
 pub(crate) fn read(path: &Path) -> anyhow::Result<String> {
     let book = if path == Path::new("-") { text::read_from(std::io::stdin()) } else { text::read(path) };
     book.with_context(|| format!("cannot read the policy from {}", path.display()))
 }
 
-/// Runs a command about the rule book.
 pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
     let PolicyArgs { options, repeat, command } = args;
     if let PolicyCommand::Rehearse { book, days, record } = &command {
@@ -188,7 +185,7 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
         PolicyCommand::Propose { book } => {
             let text = read(&book)?;
             let act = client.propose_policy(&text).await?;
-            // It is proposed, whatever becomes of the warning.
+            // The proposal has succeeded, so ignore a failure of the check that only produces warnings.
             if let Ok(page) = client.check_policy(&text, "").await {
                 warn_of_unreviewed(&client, &page.unreviewed).await;
             }
@@ -236,7 +233,7 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
     }
 }
 
-/// Says which rules hold messages that nobody could release.
+/// Warns about content rules that hold messages for which no reviewer exists.
 async fn warn_of_unreviewed(client: &Client, rules: &[EndingRule]) {
     let mut names = NameCache::default();
     names.learn(client, rules.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
@@ -245,7 +242,7 @@ async fn warn_of_unreviewed(client: &Client, rules: &[EndingRule]) {
     }
 }
 
-/// The warning of one such rule.
+/// Formats the warning for a content rule that holds messages of users who have no reviewer.
 pub(super) fn unreviewed<'a>(rule: &str, people: u64, some: impl Iterator<Item = &'a str>) -> String {
     let some = some.collect::<Vec<_>>().join(", ");
     render::printable(&format!(
@@ -292,7 +289,7 @@ async fn check(client: &Client, options: &ConnectArgs, text: &str) -> anyhow::Re
     render::table(&["room", "name", "members", "would be removed"], rows)
 }
 
-/// Runs a command about contacts.
+/// Runs a subcommand of `hansard contact`.
 pub(crate) async fn contact(args: ContactArgs) -> anyhow::Result<()> {
     let ContactArgs { options, repeat, command } = args;
     let client = repeat.with(options.connect().await?);
@@ -359,7 +356,7 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
             format!("approved by {} {until}", names.show(&it.by)),
         ]
     });
-    let asked = asks.iter().map(|ask| {
+    let request_rows = asks.iter().map(|ask| {
         let state = match ask.state() {
             AskState::Open if all && ask.person.is_empty() => "pending; no such user",
             AskState::Open | AskState::Unspecified => "pending",
@@ -370,5 +367,5 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
         let (asker, asked) = (names.show(&ask.asker).to_owned(), time(ask.asked.as_ref().map(|at| at.seconds)));
         vec![ask.id.clone(), asker, ask.name.clone(), asked, format!("{state}{why}")]
     });
-    render::table(&["request", "person", "other", "since", "state"], held.chain(asked))
+    render::table(&["request", "person", "other", "since", "state"], held.chain(request_rows))
 }

@@ -1,4 +1,5 @@
-//! `hansard forward` and `quote`. Both send an ordinary message that quotes another, as the web client writes it.
+//! `hansard forward` and `hansard quote`. Both send an ordinary message that quotes another, in the same format as the
+//! web client.
 
 use anyhow::Result;
 use clap::Args;
@@ -13,7 +14,7 @@ use crate::exit::Failure;
 use crate::lookup::rooms::room_id;
 use crate::output::render;
 
-/// The message that is quoted, and what both commands take besides.
+/// The message to quote, and the other arguments that both commands share.
 #[derive(Debug, Args)]
 struct OriginalArgs {
     #[command(flatten)]
@@ -31,7 +32,6 @@ struct OriginalArgs {
     url: Option<String>,
 }
 
-/// `forward ROOM SEQ TO [COMMENT]`
 #[derive(Debug, Args)]
 pub(crate) struct ForwardArgs {
     #[command(flatten)]
@@ -42,7 +42,6 @@ pub(crate) struct ForwardArgs {
     comment: Option<String>,
 }
 
-/// `quote ROOM SEQ TEXT`
 #[derive(Debug, Args)]
 pub(crate) struct QuoteArgs {
     #[command(flatten)]
@@ -80,7 +79,7 @@ async fn send(args: &OriginalArgs, to: &str, comment: &str) -> Result<()> {
     say(&client, &args.options, &room_id(&client, to).await?, &draft, None).await
 }
 
-/// A message as it reads now, if the caller can read it.
+/// Fetches a message with its latest text. Returns `None` if the caller cannot read it.
 async fn current(client: &Client, room: &str, seq: u64) -> Result<Option<Event>> {
     let entry = async |seq: u64| {
         let page = client.history(room, seq.saturating_sub(1), 0, 1).await?;
@@ -95,7 +94,7 @@ async fn current(client: &Client, room: &str, seq: u64) -> Result<Option<Event>>
     Ok(Some(message))
 }
 
-/// The Markdown of a quote with a comment. The quote is cut where both would not fit into a message.
+/// Formats a quote and a comment as Markdown. The quote is truncated if both would not fit into one message.
 fn quoted(message: &Event, author: &str, link: &str, comment: &str) -> String {
     let mut quote = format!("> [{}]({link}):", author.replace(['[', ']'], ""));
     let head_bytes = quote.len();
@@ -122,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_quote_has_author_link_lines_and_files_and_fits_into_a_message() {
+    fn quote_is_formatted_and_truncated_to_message_limit() {
         let quote = |text: &str, comment: &str| {
             let files = vec![File { name: "plan.pdf".into(), ..File::default() }];
             quoted(&Event { text: text.into(), files, ..Event::default() }, "Ann [IT]", "/l", comment)
