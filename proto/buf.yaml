@@ -7,7 +7,7 @@ lint:
     - STANDARD
     - COMMENTS
   ignore:
-    # Published by Google; the numbers and names are theirs.
+    # Published by Google, so its names and field numbers cannot be changed.
     - proto/google
 breaking:
   use:

@@ -1,48 +1,47 @@
-//! Packs and unpacks `google.protobuf.Any`, in which messages are told apart by their type name.
+//! Packs and unpacks `google.protobuf.Any`, which identifies a message by its type name.
 
 use prost::{Message, Name};
 use prost_types::Any;
 
-/// What stands before the type's name in the type URLs that we write; readers look only at what follows the last slash.
+/// The prefix of the type URLs that Hansard writes. Readers ignore everything up to the last slash.
 const PREFIX: &str = "type.googleapis.com/";
 
-/// Why an `Any` could not be unpacked.
+/// An error from unpacking an `Any`.
 #[derive(Debug, thiserror::Error)]
 pub enum AnyError {
-    /// It holds something else.
+    /// The `Any` contains a message of another type.
     #[error("wrong body type {found:?}: expected {expected}")]
     OtherType {
-        /// The type's full name as it was sent.
+        /// The full name of the type that was sent.
         found: String,
-        /// The type's full name as it should be.
+        /// The full name of the expected type.
         expected: String,
     },
-    /// Its bytes are not such a message.
+    /// The bytes are not a valid message of the expected type.
     #[error("the body is not a valid {expected}: {source}")]
     Malformed {
-        /// The type's full name.
+        /// The full name of the expected type.
         expected: String,
-        /// What is wrong with it.
         source: prost::DecodeError,
     },
 }
 
-/// Packs a message.
+/// Wraps a message in an `Any`.
 pub fn pack<M: Message + Name>(message: &M) -> Any {
     Any { type_url: type_url(&M::full_name()), value: message.encode_to_vec() }
 }
 
-/// The type URL of a type, by its full name such as `hansard.v1.Room`.
+/// Returns the type URL for a full type name such as `hansard.v1.Room`.
 pub fn type_url(full_name: &str) -> String {
     format!("{PREFIX}{full_name}")
 }
 
-/// The full name of the type that an `Any` says it holds.
+/// Returns the full type name that an `Any` declares.
 pub fn type_name(any: &Any) -> &str {
     any.type_url.rsplit('/').next().unwrap_or_default()
 }
 
-/// Whether an `Any` says that it holds an `M`.
+/// Returns whether an `Any` declares the type `M`.
 pub fn is<M: Name>(any: &Any) -> bool {
     type_name(any) == M::full_name()
 }
@@ -61,21 +60,21 @@ mod tests {
     use crate::v1::{GetRoomRequest, Ping};
 
     #[test]
-    fn unpacks_what_was_packed() {
+    fn pack_and_unpack_round_trip() {
         let any = pack(&Ping { nonce: 7 });
         assert_eq!(any.type_url, "type.googleapis.com/hansard.v1.Ping");
         assert_eq!(unpack::<Ping>(&any).unwrap(), Ping { nonce: 7 });
     }
 
     #[test]
-    fn reads_any_prefix() {
+    fn unpack_accepts_any_type_url_prefix() {
         let mut any = pack(&Ping { nonce: 7 });
         any.type_url = "/hansard.v1.Ping".into();
         assert!(unpack::<Ping>(&any).is_ok());
     }
 
     #[test]
-    fn says_what_it_found() {
+    fn unpack_error_names_actual_and_expected_type() {
         let error = unpack::<GetRoomRequest>(&pack(&Ping { nonce: 7 })).unwrap_err();
         assert_eq!(error.to_string(), "wrong body type \"hansard.v1.Ping\": expected hansard.v1.GetRoomRequest");
         let mut broken = pack(&Ping { nonce: 7 });

@@ -16,7 +16,7 @@ pub fn time_us(name: &str, at: Option<prost_types::Timestamp>) -> Checked<i64> {
     us.filter(|us| *us > 0).ok_or_else(bad)
 }
 
-/// The case and the reason of an auditor's look, neither of which may be missing.
+/// Validates the case number and the reason of an audited access. Both are required.
 pub fn look(look: Option<v1::Look>) -> Checked<v1::Look> {
     let look = look.unwrap_or_default();
     for (name, value, what) in [("look.case", &look.case, "a case number"), ("look.reason", &look.reason, "a reason")] {
@@ -30,17 +30,17 @@ pub fn look(look: Option<v1::Look>) -> Checked<v1::Look> {
     Ok(look)
 }
 
-/// A shard's id, in the field `name`.
+/// Parses the shard id in the field `name`.
 pub fn shard(name: &str, text: &str) -> Checked<ShardId> {
     text.parse().map_err(|_| unknown_shard(name))
 }
 
-/// The error for a field that names no shard.
+/// Builds the error for a field that does not contain a known shard id.
 pub fn unknown_shard(name: &str) -> fields::InvalidField {
     field(reason::BAD_ID, name, "`shard` must be a shard id, as listed by GetClusterStatus")
 }
 
-/// The shards and sizes of the checkpoints that the caller has.
+/// Validates the checkpoints that the caller already has, and returns the shard and size of each.
 pub fn known_checkpoints(known: &[v1::KnownCheckpoint]) -> Checked<Vec<(ShardId, u64)>> {
     if known.len() > MAX_SHARDS + 1 {
         return Err(field(
@@ -52,7 +52,7 @@ pub fn known_checkpoints(known: &[v1::KnownCheckpoint]) -> Checked<Vec<(ShardId,
     known.iter().map(|known| Ok((shard("known", &known.shard)?, known.size))).collect()
 }
 
-/// Which deeds are wanted.
+/// Converts a request to list audit events into a filter.
 pub fn deeds(asked: &v1::ListDeedsRequest) -> Checked<RecordFilter> {
     let kind = |name: &str| {
         let acts = [Kind::ActAsked, Kind::ActConfirmed, Kind::ActRefused, Kind::ResetMailed];
@@ -64,7 +64,7 @@ pub fn deeds(asked: &v1::ListDeedsRequest) -> Checked<RecordFilter> {
     Ok(RecordFilter { case: asked.case.clone(), person, kind, ..RecordFilter::default() })
 }
 
-/// Reads a page token that is the key of a row; the empty key is the beginning.
+/// Parses a page token that encodes a row key. An empty key means the first page.
 pub fn key_of_token(token: &str) -> Checked<Vec<u8>> {
     HEXLOWER.decode(token.as_bytes()).map_err(|_| fields::bad_page_token())
 }
@@ -74,7 +74,7 @@ pub fn token_of_key(key: &[u8]) -> String {
     HEXLOWER.encode(key)
 }
 
-/// Reads a page token that is a place in a record or a queue; 0 is the beginning.
+/// Parses a page token that is an index in an audit log or a queue. 0 means the first page.
 pub fn index_of_token(token: &str) -> Checked<u64> {
     Ok(fields::page_token(token)?.unwrap_or(0))
 }

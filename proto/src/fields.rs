@@ -15,7 +15,7 @@ use crate::rpc::Status;
 use crate::visible::is_visible;
 use crate::{reason, status, v1};
 
-/// A field of a request breaks a rule.
+/// A validation error for one field of a request.
 #[derive(Debug, Clone, PartialEq)]
 pub struct InvalidField(Status);
 
@@ -32,35 +32,34 @@ pub fn field(reason: &str, name: &str, message: impl Into<String>) -> InvalidFie
     InvalidField(status::with_metadata(Code::InvalidArgument, reason, message, [("field", name.to_owned())]))
 }
 
-/// Builds the error for a field that is longer than `limit` (of `unit`).
+/// Builds the error for a field that exceeds `limit`, which is measured in `unit`.
 pub fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str) -> InvalidField {
     let metadata = [("field", name.to_owned()), ("limit", limit.to_string()), ("found", found.to_string())];
     let message = format!("`{name}` has {found} {unit}; at most {limit} are allowed");
     InvalidField(status::with_metadata(Code::InvalidArgument, reason, message, metadata))
 }
 
-/// Whether a status was an [`InvalidField`].
+/// Returns whether a status came from an [`InvalidField`].
 pub fn is_invalid_field(status: &Status) -> bool {
     status::code_of(status) == Code::InvalidArgument
         && status::info_of(status).is_some_and(|info| info.metadata.contains_key("field"))
 }
 
-/// The error for a page token that cannot be read.
+/// Builds the error for a malformed page token.
 pub fn bad_page_token() -> InvalidField {
     field(reason::BAD_PAGE, "page_token", "`page_token` is invalid; use the `next_page_token` of the previous response")
 }
 
-/// Parses a page token; `None` for the empty one, which asks for the first page.
+/// Parses a page token. Returns `None` for an empty token, which requests the first page.
 pub fn page_token<T: FromStr>(token: &str) -> Checked<Option<T>> {
     (!token.is_empty()).then(|| token.parse().map_err(|_| bad_page_token())).transpose()
 }
 
-/// A position in a list that runs from the newest item to the oldest over all rooms; as text it is a page token.
+/// A position in a newest-first list that spans all rooms. Its text form is a page token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TimePosition {
-    /// The item's time, microseconds UTC, which no other item of its room has.
+    /// The item's time in microseconds UTC, which is unique within its room.
     pub time_us: i64,
-    /// The item's room.
     pub room: RoomId,
 }
 
@@ -79,22 +78,22 @@ impl FromStr for TimePosition {
     }
 }
 
-/// A room's id.
+/// Parses a room id.
 pub fn room(text: &str) -> Checked<RoomId> {
     text.parse().map_err(|error| field(reason::BAD_ID, "room", format!("`room` is {error}")))
 }
 
-/// A person's id, in the field `name`.
+/// Parses the user id in the field `name`.
 pub fn person(name: &str, text: &str) -> Checked<PersonId> {
     text.parse().map_err(|error| field(reason::BAD_ID, name, format!("`{name}` is {error}")))
 }
 
-/// A person's id, in the field `name`; the caller's if the field is empty.
+/// Parses the user id in the field `name`, or returns `caller` if the field is empty.
 pub fn person_or(caller: PersonId, name: &str, text: &str) -> Checked<PersonId> {
     if text.is_empty() { Ok(caller) } else { person(name, text) }
 }
 
-/// The number of an act or of a question for a contact.
+/// Parses the number of an approval request or a contact request.
 pub fn number(name: &str, text: &str) -> Checked<u64> {
     let number = text.parse().ok().filter(|number| *number > 0);
     number.ok_or_else(|| {
@@ -106,12 +105,12 @@ pub fn number(name: &str, text: &str) -> Checked<u64> {
     })
 }
 
-/// The beginnings of words by which people or groups are found; may be empty.
+/// Validates the word prefixes with which to search for users or groups. The query may be empty.
 pub fn query(text: &str) -> Checked<&str> {
     line("query", text, 128)
 }
 
-/// A request id; every mutating call needs one.
+/// Parses a request id, which every mutating call requires.
 pub fn request(text: &str) -> Checked<RequestId> {
     text.parse().map_err(|_| {
         let wanted =
@@ -120,8 +119,8 @@ pub fn request(text: &str) -> Checked<RequestId> {
     })
 }
 
-/// A position in the index of words by which people and groups are found; as text it is a page token. The empty one is
-/// before the first page, and after the last.
+/// A position in the word index that is used to search for users and groups. Its text form is a page token. An empty
+/// position means the first page in a request, and the end of the list in a response.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct WordPosition(pub Vec<u8>);
 
@@ -139,7 +138,7 @@ impl FromStr for WordPosition {
     }
 }
 
-/// A position in a list of contacts: the last pair. As text it is a page token.
+/// A position in a list of contacts: the last pair that was returned. Its text form is a page token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PairPosition(pub [PersonId; 2]);
 
@@ -166,7 +165,7 @@ pub fn text(text: &str) -> Checked<&str> {
     bounded(reason::TEXT_TOO_LONG, "text", text, MAX_TEXT_BYTES)
 }
 
-/// A room's name.
+/// Validates a room's name.
 pub fn name(text: &str) -> Checked<&str> {
     if !is_visible(text) {
         let wanted = "`name` must be 1 to 128 bytes without control characters, and must not start or end with a space or an \
@@ -176,7 +175,7 @@ pub fn name(text: &str) -> Checked<&str> {
     bounded(reason::BAD_NAME, "name", text, MAX_NAME_BYTES)
 }
 
-/// A room's topic; may be empty.
+/// Validates a room's topic, which may be empty.
 pub fn topic(text: &str) -> Checked<&str> {
     bounded(reason::TOPIC_TOO_LONG, "topic", text, MAX_TOPIC_BYTES)
 }
@@ -196,7 +195,7 @@ pub fn reaction(text: &str) -> Checked<&str> {
     Ok(text)
 }
 
-/// One line, such as a title; may be empty.
+/// Validates a single line of text, such as a title. It may be empty.
 pub fn line<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
     if !text.is_empty() && !is_visible(text) {
         let wanted = format!("`{name}` must be one line without control characters or leading or trailing blanks");
@@ -205,7 +204,7 @@ pub fn line<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
     bounded(reason::TEXT_TOO_LONG, name, text, limit)
 }
 
-/// A text of some lines; may be empty.
+/// Validates a multi-line text, which may be empty.
 pub fn paragraph<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
     bounded(reason::TEXT_TOO_LONG, name, text, limit)
 }
@@ -227,7 +226,7 @@ pub fn end(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Option<i64
     }
 }
 
-/// A token's subject.
+/// Validates a token's subject.
 pub fn subject(text: &str) -> Checked<&str> {
     if text.is_empty() {
         return Err(field(reason::BAD_SUBJECT, "subject", "`subject` is empty"));
@@ -235,7 +234,8 @@ pub fn subject(text: &str) -> Checked<&str> {
     bounded(reason::BAD_SUBJECT, "subject", text, MAX_SUBJECT_BYTES)
 }
 
-/// Validates the subject of a new person, which must not have control characters or invisible ends.
+/// Validates the subject of a new user. It must not contain control characters, or start or end with an invisible
+/// character.
 pub fn new_subject(text: &str) -> Checked<&str> {
     if !is_visible(text) {
         let wanted = "no user has this `subject`, and a new subject must not contain control characters \
@@ -245,7 +245,7 @@ pub fn new_subject(text: &str) -> Checked<&str> {
     subject(text)
 }
 
-/// A seq that must be there.
+/// Validates a required seq.
 pub fn seq(name: &str, seq: u64) -> Checked<u64> {
     if seq == 0 {
         return Err(field(reason::BAD_SEQ, name, format!("`{name}` is missing; seqs start at 1")));
@@ -253,7 +253,7 @@ pub fn seq(name: &str, seq: u64) -> Checked<u64> {
     Ok(seq)
 }
 
-/// A role to give; `default` if none is said.
+/// Validates a role to assign. Returns `default` if the role is unspecified, and fails if that is `None` too.
 pub fn role(number: i32, default: Option<Role>) -> Checked<Role> {
     let wanted = || field(reason::BAD_ROLE, "role", "`role` must be ROLE_OWNER, ROLE_MEMBER or ROLE_GUEST");
     match v1::Role::try_from(number) {
@@ -265,7 +265,7 @@ pub fn role(number: i32, default: Option<Role>) -> Checked<Role> {
     }
 }
 
-/// A page's size.
+/// Validates a page size. 0 selects the default size.
 pub fn page_size(size: i32) -> Checked<u32> {
     match usize::try_from(size) {
         Ok(0) => Ok(DEFAULT_PAGE as u32),
@@ -286,7 +286,7 @@ pub fn max_staleness(asked: Option<Duration>) -> Checked<u32> {
     milliseconds.filter(|asked| *asked <= MAX_STALENESS_MS).ok_or_else(bad)
 }
 
-/// A list of people.
+/// Parses a list of user ids.
 pub fn people(name: &str, texts: &[String]) -> Checked<Vec<PersonId>> {
     items(name, texts.len())?;
     texts.iter().map(|text| person(name, text)).collect()
@@ -315,7 +315,7 @@ pub fn ids(name: &str, texts: &[String], most: usize) -> Checked<Option<String>>
     Ok((!found.is_empty()).then(|| found.iter().map(PersonId::to_string).collect()))
 }
 
-/// A list of rooms.
+/// Parses a list of room ids.
 pub fn rooms(texts: &[String]) -> Checked<Vec<RoomId>> {
     items("rooms", texts.len())?;
     texts.iter().map(|text| room(text)).collect()
@@ -349,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn bounds_are_exact() {
+    fn fields_are_rejected_just_past_their_limits() {
         assert!(text(&"x".repeat(MAX_TEXT_BYTES)).is_ok());
         refused(text(&"x".repeat(MAX_TEXT_BYTES + 1)), "TEXT_TOO_LONG", "text");
         refused(text(""), "TEXT_EMPTY", "text");
@@ -358,7 +358,7 @@ mod tests {
         refused(name("a\nb"), "BAD_NAME", "name");
         refused(name("ops\u{200b}"), "BAD_NAME", "name");
         refused(new_subject("alice "), "BAD_SUBJECT", "subject");
-        assert!(subject("alice ").is_ok(), "an issuer may have given it");
+        assert!(subject("alice ").is_ok(), "an identity provider may have issued this subject");
         refused(topic(&"t".repeat(MAX_TOPIC_BYTES + 1)), "TOPIC_TOO_LONG", "topic");
         refused(why(&"w".repeat(MAX_REASON_BYTES + 1)), "REASON_TOO_LONG", "reason");
         refused(page_size(-1), "BAD_PAGE", "page_size");
@@ -379,7 +379,7 @@ mod tests {
     }
 
     #[test]
-    fn page_tokens_are_read_or_refused() {
+    fn page_token_round_trips_and_malformed_is_rejected() {
         let position = TimePosition { time_us: 7, room: RoomId::from_bytes([1; 16]) };
         assert_eq!(page_token(&position.to_string()), Ok(Some(position)));
         assert_eq!(page_token::<TimePosition>(""), Ok(None));
@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn ids_are_ids() {
+    fn malformed_ids_seqs_and_roles_are_rejected() {
         refused(room("lobby"), "BAD_ID", "room");
         refused(person("person", ""), "BAD_ID", "person");
         refused(request("1"), "BAD_REQUEST_ID", "request_id");

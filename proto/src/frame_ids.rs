@@ -1,4 +1,5 @@
-//! Recovers what ids it can from a malformed client frame, so that the client can match the error to its request.
+//! Recovers as many ids as possible from a malformed client frame, so that the client can match the error to its
+//! request.
 
 use std::fmt;
 
@@ -6,33 +7,33 @@ use prost::Message;
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, Visitor};
 use serde_json::{Deserializer, Value};
 
-/// Longest id that is given back, bytes: a UUID's text form has 36.
+/// The maximum length of an id that is echoed to the client, in bytes. A UUID's text form has 36.
 const MAX_ID_BYTES: usize = 64;
 
-/// The ids in a frame.
+/// The ids recovered from a malformed frame.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct FrameIds {
-    /// The request's, as it was sent. Of a call whose id is no number: what stands in the number's place.
+    /// The request id, as it was sent. For a call whose id is not a number, this holds that invalid id.
     pub request_id: String,
-    /// The room's, as it was sent.
+    /// The room id, as it was sent.
     pub room: String,
-    /// The call's.
+    /// The call id.
     pub call: Option<u64>,
 }
 
 impl FrameIds {
-    /// Those in a text that is not the JSON of a frame: all that stand before the place where it is no JSON at all.
+    /// Recovers the ids from text that is not a valid JSON frame. Finds all ids before the first syntax error.
     pub fn of_json(text: &str) -> Self {
         let mut ids = Self::default();
-        // What was found before an error counts.
+        // Ids found before an error are kept.
         let _ = InFrame(&mut ids).deserialize(&mut Deserializer::from_str(text));
         ids
     }
 
-    /// Those in bytes that are not the binary form of a frame.
+    /// Recovers the ids from bytes that are not a valid binary frame.
     pub fn of_proto(bytes: &[u8]) -> Self {
         let mut frame = OnlyIds::default();
-        // The same.
+        // Ids found before an error are kept.
         let _ = frame.merge(bytes);
         let mut ids = Self::default();
         if let Some(asked) = frame.send.or(frame.read_mark) {
@@ -69,7 +70,7 @@ fn text_of(bytes: Vec<u8>) -> String {
     String::from_utf8(bytes).map(short).unwrap_or_default()
 }
 
-/// The object around a frame: its one field is the frame's kind.
+/// Visits a frame's outer object, whose only key is the frame's kind.
 struct InFrame<'a>(&'a mut FrameIds);
 
 impl<'de> DeserializeSeed<'de> for InFrame<'_> {
@@ -95,7 +96,7 @@ impl<'de> Visitor<'de> for InFrame<'_> {
     }
 }
 
-/// What a frame of some kind has.
+/// Visits the fields of a frame's body.
 struct InBody<'a> {
     ids: &'a mut FrameIds,
     call: bool,
@@ -120,7 +121,7 @@ impl<'de> Visitor<'de> for InBody<'_> {
         while let Some(field) = map.next_key::<String>()? {
             match field.as_str() {
                 "requestId" | "request_id" | "room" | "id" => self.ids.found(self.call, &field, &map.next_value()?),
-                // Texts that are passed over may hold halves of characters.
+                // Skip without decoding, because the string may contain an unpaired surrogate.
                 _ => drop(map.next_value::<IgnoredAny>()?),
             }
         }
@@ -128,7 +129,7 @@ impl<'de> Visitor<'de> for InBody<'_> {
     }
 }
 
-/// A `ConnectRequest` without anything that can be malformed but its ids.
+/// A `ConnectRequest` reduced to its id fields, so that other malformed fields do not make decoding fail.
 #[derive(Clone, PartialEq, Message)]
 struct OnlyIds {
     #[prost(message, optional, tag = "2")]
@@ -176,7 +177,7 @@ mod tests {
 
     // Promise protocol-is-enough.
     #[test]
-    fn are_found_in_json_that_is_no_frame() {
+    fn ids_are_recovered_from_malformed_json_frame() {
         for (text, wanted) in [
             (r#"{"send":{"requestId":"a","room":"b","text":"half of a character: \ud83d"}}"#, ids("a", "b", None)),
             (r#"{"send":{"text":"\udc4d","room":"b","request_id":"a"}}"#, ids("a", "b", None)),
@@ -198,7 +199,7 @@ mod tests {
 
     // Promise protocol-is-enough.
     #[test]
-    fn are_found_in_bytes_that_are_no_frame() {
+    fn ids_are_recovered_from_malformed_binary_frame() {
         let bytes = |frame| ConnectRequest { frame: Some(frame) }.encode_to_vec();
         let (request_id, room) = ("a".to_owned(), "b".to_owned());
         let mut cut = bytes(Frame::Send(Send {
@@ -207,7 +208,7 @@ mod tests {
             text: "👍".into(),
             ..Send::default()
         }));
-        // A text that ends within a character, as cutting bytes leaves it.
+        // Simulates a text that was truncated in the middle of a UTF-8 character.
         *cut.last_mut().unwrap() = b'x';
         assert!(ConnectRequest::decode(&cut[..]).is_err());
         assert_eq!(FrameIds::of_proto(&cut), ids("a", "b", None));

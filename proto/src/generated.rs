@@ -1,4 +1,4 @@
-//! The generated code, nested as its packages are, since it refers to itself by relative paths.
+//! The generated code. The modules mirror the protobuf packages, because the code uses relative paths between them.
 
 #![allow(clippy::all, clippy::pedantic, missing_docs, unreachable_pub, rustdoc::all)]
 

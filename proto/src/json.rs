@@ -1,64 +1,62 @@
-//! ProtoJSON for every message of ours, `Any` included.
+//! ProtoJSON encoding for all of Hansard's messages, including `Any`.
 //!
-//! 64-bit integers are strings, bytes are base64, field names are lowerCamelCase (the `.proto` spelling is read as well),
-//! fields at their default are left out, and what is not a field is refused.
+//! 64-bit integers are strings, bytes are base64, and field names are lowerCamelCase (the `.proto` spelling is also
+//! accepted). Fields with default values are omitted, and unknown fields are rejected.
 
 use prost::{Message, Name, bytes::Bytes};
 use prost_reflect::{DeserializeOptions, DynamicMessage, ReflectMessage, SerializeOptions, Value};
 
 use crate::{any, pool};
 
-/// How deep braces and brackets may nest, and messages inside `Any` count too. The deepest message of ours is a reply
-/// with a status whose details have metadata: 6.
+/// The maximum nesting depth of braces and brackets, including messages inside an `Any`. Hansard's deepest message, a
+/// reply with a status whose details have metadata, has depth 6.
 pub const MAX_DEPTH: usize = 16;
 
-/// Why a message could not be turned into JSON or back.
+/// An error from converting a message to or from JSON.
 #[derive(Debug, thiserror::Error)]
 pub enum JsonError {
-    /// The text is no JSON, or not that of this message.
+    /// The text is not JSON, or does not match the message type.
     #[error("invalid JSON for {message}: {source}")]
     Text {
         /// The message's full name.
         message: String,
-        /// What is wrong, and where.
         source: serde_json::Error,
     },
-    /// A text holds half of a character.
+    /// A string contains an unpaired UTF-16 surrogate.
     #[error(
         "a string contains half of a character (an unpaired surrogate, \\ud800 to \\udfff); truncate text at \
          character boundaries, because JavaScript's string length can split an emoji ({0})"
     )]
     HalfCharacter(serde_json::Error),
-    /// It nests too deeply.
+    /// The nesting exceeds [`MAX_DEPTH`].
     #[error("the message is nested deeper than {MAX_DEPTH} levels")]
     TooDeep,
-    /// An `Any` holds a type that is none of ours, or bytes that are none of its type.
+    /// An `Any` has an unknown type, or bytes that are not valid for its type.
     #[error("an Any field does not contain a valid {0:?}")]
     Any(String),
-    /// The message is none of ours.
+    /// The message type is not in the descriptor pool.
     #[error("unknown message type {0}")]
     UnknownMessage(String),
-    /// The binary form is broken.
+    /// The protobuf encoding is invalid.
     #[error("invalid protobuf encoding of {message}: {source}")]
     Binary {
         /// The message's full name.
         message: String,
-        /// What is wrong.
         source: prost::DecodeError,
     },
 }
 
-/// The message as one line of JSON, fields at their default left out.
+/// Encodes a message as one line of JSON, omitting fields with default values.
 pub fn encode<M: Message + Name>(message: &M) -> Result<String, JsonError> {
     encode_with(message, &SerializeOptions::new())
 }
 
-/// The message as one line of JSON with every field, for people and scripts that want to see them all.
+/// Encodes a message as one line of JSON, including fields with default values.
 pub fn encode_all_fields<M: Message + Name>(message: &M) -> Result<String, JsonError> {
     encode_with(message, &SerializeOptions::new().skip_default_fields(false))
 }
 
-/// Reads a message.
+/// Decodes a message from JSON.
 pub fn decode<M: Message + Name + Default>(text: &str) -> Result<M, JsonError> {
     M::decode(to_binary(&M::full_name(), text)?).map_err(|source| binary(M::full_name(), source))
 }
@@ -70,7 +68,7 @@ pub fn to_binary(full_name: &str, text: &str) -> Result<Bytes, JsonError> {
     Ok(decode_dynamic(full_name, text)?.encode_to_vec().into())
 }
 
-/// Reads a message whose type is known by its full name only.
+/// Decodes a message from JSON, given only the full name of its type.
 pub fn decode_dynamic(full_name: &str, text: &str) -> Result<DynamicMessage, JsonError> {
     let descriptor = pool::message(full_name).ok_or_else(|| JsonError::UnknownMessage(full_name.to_owned()))?;
     if text_depth(text) > MAX_DEPTH {
@@ -85,13 +83,13 @@ pub fn decode_dynamic(full_name: &str, text: &str) -> Result<DynamicMessage, Jso
         })
 }
 
-/// serde_json tells these errors by their texts alone.
+/// Returns whether the error is about an unpaired surrogate. serde_json reveals that only in the error's text.
 fn is_of_surrogates(error: &serde_json::Error) -> bool {
     let text = error.to_string();
     text.contains("surrogate") || text.contains("end of hex escape")
 }
 
-/// Writes a message whose type is known by its full name only, from its binary form.
+/// Converts a message's protobuf encoding to JSON, given only the full name of its type.
 pub fn encode_dynamic(full_name: &str, bytes: &[u8]) -> Result<String, JsonError> {
     write(full_name, bytes, &SerializeOptions::new())
 }
@@ -115,8 +113,8 @@ fn binary(message: String, source: prost::DecodeError) -> JsonError {
     JsonError::Binary { message, source }
 }
 
-/// Refuses what would make the writer recurse without bound: `Any` in `Any` nests in bytes, which prost's own limit does
-/// not see.
+/// Rejects messages that would make the serialiser recurse without bound. An `Any` inside an `Any` is opaque bytes, so
+/// prost's own recursion limit does not cover it.
 fn check_message(message: &DynamicMessage, depth: usize) -> Result<(), JsonError> {
     if depth > MAX_DEPTH {
         return Err(JsonError::TooDeep);
@@ -149,8 +147,8 @@ fn check_any(message: &DynamicMessage, depth: usize) -> Result<(), JsonError> {
     check_message(&inner, depth + 1)
 }
 
-/// How deep the braces and brackets of a JSON text nest, strings left out. Broken texts get some number; the parser says
-/// what is wrong with them.
+/// Returns the maximum nesting depth of braces and brackets outside strings. The result for invalid JSON is arbitrary,
+/// since the parser reports that error.
 fn text_depth(text: &str) -> usize {
     let (mut depth, mut deepest) = (0_usize, 0_usize);
     let (mut in_string, mut escaped) = (false, false);

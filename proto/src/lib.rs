@@ -1,7 +1,8 @@
-//! The wire: what clients, routers and nodes say to each other.
+//! The wire protocol between clients, routers and nodes.
 //!
-//! `proto/` holds the `.proto` files, `src/gen` what is generated from them (`tests/generated.rs` keeps the two equal).
-//! Wire types stop at the crates that speak them: [`convert`] turns them into `hansard-domain`'s types and back.
+//! `proto/` holds the `.proto` files, and `src/gen` the code generated from them. `tests/generated.rs` checks that the
+//! two match. Wire types stay in the crates that do networking: [`convert`] maps them to and from the types of
+//! `hansard-domain`.
 
 mod frame_ids;
 mod generated;

@@ -1,4 +1,4 @@
-//! Paged lists that span all shards. A node combines the pages of its shards, and a router those of the nodes.
+//! Paged lists that span all shards. A node combines the pages of its shards, and a router combines the nodes' pages.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -15,7 +15,7 @@ use crate::v1;
 /// The maximum average number of follow-up reads per shard for a page in time order. After that, the page ends early.
 const REFILLS_PER_SHARD: usize = 4;
 
-/// Items, and the token of the next page, which is empty after the last.
+/// A page's items and the token of the next page. The token is empty on the last page.
 pub type Page<T> = (Vec<T>, String);
 
 /// The order of a list.
@@ -33,9 +33,9 @@ pub trait List: Unary {
     /// The order of the items.
     const ORDER: Order<Self::Item>;
 
-    /// The requested page size and page token.
+    /// Returns the requested page size and page token.
     fn paging(&self) -> (i32, &str);
-    /// The same request for another page. The size is capped at the largest page.
+    /// Returns a copy of the request for another page. `size` is capped at the maximum page size.
     fn with_paging(&self, size: usize, token: &str) -> Self;
     /// Extracts the page from a response.
     fn page(response: Self::Response) -> Page<Self::Item>;
@@ -97,7 +97,7 @@ fn time_position(time: Option<Timestamp>, room: &str) -> TimePosition {
 /// with the given index. `ShardResponses` in `edge.proto` describes the result.
 ///
 /// # Errors
-/// The first error of `read`.
+/// Returns the first error from `read`.
 pub fn read_shards<M: List, E>(
     requests: &[M],
     limit: usize,
@@ -160,7 +160,7 @@ fn read_newest<M: List, E>(
     Ok(page)
 }
 
-/// Merges pages in time order into one, which is bounded by `size` and in bytes.
+/// Merges newest-first pages into one page of at most `size` items, which is also limited in bytes.
 pub fn merge<T: Message>(pages: Vec<Page<T>>, size: usize, position: fn(&T) -> TimePosition) -> Page<T> {
     // A page that ended early may be followed by items that are newer than those of the other pages.
     let complete_to = pages.iter().filter_map(|(_, next)| next.parse::<TimePosition>().ok()).max();

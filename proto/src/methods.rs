@@ -1,5 +1,5 @@
-//! The table of all unary methods. Dispatch on routers and nodes, the bounds on answers, the scopes of tokens, what is
-//! open before the notice is accepted and the manual's list all come from it.
+//! The table of all unary methods. It defines dispatch on routers and nodes, response size limits, required token
+//! scopes, which methods are available before the user accepts the notice, and the method list in the manual.
 
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use prost::{Message, Name};
@@ -7,8 +7,9 @@ use prost::{Message, Name};
 use crate::v1;
 use crate::weight::Weight;
 
-/// Calls the macro `$then` with the table. A row is `request: scope, weight, placement, flags;`: see [`Scope`], [`Weight`],
-/// [`Placement`] and [`Flags`]. The compiler then asks for the function that the row needs, on the router or on the node.
+/// Invokes the macro `$then` with the method table. A row is `request: scope, weight, placement, flags;`: see
+/// [`Scope`], [`Weight`], [`Placement`] and [`Flags`]. After you add a row, a compile error names the handler that is
+/// missing on the router or the node.
 #[macro_export]
 macro_rules! with_methods {
     ($then:ident) => {
@@ -124,9 +125,9 @@ macro_rules! with_methods {
 
             // PolicyService
             GetPolicyRequest: Operate, LongList, Meta;
-            ProposePolicyRequest: Operate, Small, Router, rule_book;
-            CheckPolicyRequest: Operate, Small, Router, rule_book;
-            RehearsePolicyRequest: Unrestricted, Small, Router, rule_book;
+            ProposePolicyRequest: Operate, Small, Router, policy;
+            CheckPolicyRequest: Operate, Small, Router, policy;
+            RehearsePolicyRequest: Unrestricted, Small, Router, policy;
             ExplainPolicyRequest: Chat, Small, Router;
             AskContactRequest: Chat, Small, Router;
             ListContactsRequest: Chat, LongList, Meta;
@@ -204,18 +205,18 @@ macro_rules! with_methods {
     };
 }
 
-/// The version of the link's messages from which nodes answer public requests.
+/// The link protocol version from which nodes serve public requests directly.
 pub const PUBLIC_READS: u32 = 4;
 
 /// The link protocol version from which a node reads several shards in one call.
 pub const BATCHED_READS: u32 = 5;
 
-/// Maximum bytes of a gRPC or HTTP request with a picture or a rule book: enough for 10,000 groups with 100-letter names.
+/// The maximum size of a gRPC or HTTP request that carries a picture or a policy. It is enough for 10,000 groups with
+/// names of 100 characters.
 const LARGE_REQUEST_BYTES: usize = 1 << 20;
 
 /// The request of a unary method, as the `.proto` files declare it.
 pub trait Unary: Message + Name + Default + Clone + 'static {
-    /// The method's response.
     type Response: Message + Name + Default + 'static;
     /// The gRPC path without its leading slash, such as `hansard.v1.RoomService/GetRoom`.
     const PATH: &'static str;
@@ -223,69 +224,69 @@ pub trait Unary: Message + Name + Default + Clone + 'static {
 
 include!("gen/unary.rs");
 
-/// A row of the table.
+/// A row of the method table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Method {
     /// See [`Unary::PATH`].
     pub path: &'static str,
-    /// Which tokens may call it.
+    /// The token scope that is required to call the method.
     pub scope: Scope,
-    /// How large its answer may be.
+    /// The size class of the response.
     pub weight: Weight,
-    /// Where it is answered.
+    /// Where the method is served.
     pub placement: Placement,
-    /// What holds for few methods.
     pub flags: Flags,
 }
 
-/// The scope that a token needs for a method. The person's own permissions are checked where the rows are.
+/// The scope that a token needs for a method. The user's own permissions are checked later, by the node that stores the
+/// data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
-    /// Any token will do.
+    /// Any token is accepted.
     Any,
-    /// `chat`.
+    /// Requires the `chat` scope.
     Chat,
-    /// `chat` or `operate`.
+    /// Requires the `chat` or the `operate` scope.
     ChatOrOperate,
-    /// `operate`.
+    /// Requires the `operate` scope.
     Operate,
-    /// A token that is not restricted to scopes.
+    /// Requires a token that is not restricted to scopes.
     Unrestricted,
 }
 
-/// Where a method is answered. For all but [`Placement::Router`], nodes get the public request and give the public
-/// response.
+/// Where a method is served. Except with [`Placement::Router`], a node receives the public request and returns the
+/// public response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Placement {
-    /// A handler of the router makes proposals, or several calls that depend on each other.
+    /// A router handler makes proposals, or several calls that depend on each other.
     Router,
     /// The shard of the request's `room`.
     Room,
     /// The leader of `meta`.
     Meta,
-    /// One shard's list after the other. The row names the list, its item type, and the field of an item that is the
-    /// page token after it.
+    /// The lists of all shards, concatenated. The row names the list field, its item type, and the item field that
+    /// serves as the page token.
     ShardByShard,
     /// The lists of all shards, merged by time. The row names the list, its item type, and the item's time field.
     NewestFirst,
-    /// A handler of the router chooses the shards, and joins their responses.
+    /// A router handler chooses the shards, and combines their responses.
     Shards,
 }
 
-/// What a row says beyond its columns.
+/// Optional properties of a method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Flags {
-    /// It is open to people who have not accepted the notice.
+    /// Users who have not accepted the notice may call the method.
     pub before_notice: bool,
-    /// Its request carries a rule book, and may be larger than a frame.
-    pub rule_book: bool,
-    /// Its request carries a picture, and may be as large.
+    /// The request carries a policy, and may be larger than a frame.
+    pub policy: bool,
+    /// The request carries a picture, and may be larger than a frame.
     pub picture: bool,
-    /// A node's answer has what people wrote, which a bot without an owner may not read.
+    /// The node's response contains user-written content, which a bot without an owner may not read.
     pub texts: bool,
 }
 
-const NO_FLAGS: Flags = Flags { before_notice: false, rule_book: false, picture: false, texts: false };
+const NO_FLAGS: Flags = Flags { before_notice: false, policy: false, picture: false, texts: false };
 
 macro_rules! rows {
     ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
@@ -303,15 +304,15 @@ macro_rules! rows {
 with_methods!(rows);
 
 impl Method {
-    /// The method with this path, which may begin with a slash.
+    /// Finds a method by its path, which may begin with a slash.
     pub fn find(path: &str) -> Option<&'static Self> {
         let path = path.strip_prefix('/').unwrap_or(path);
         METHODS.iter().find(|method| method.path == path)
     }
 
-    /// How many bytes a request may have.
+    /// Returns the maximum size of a request in bytes.
     pub const fn request_bytes(&self) -> usize {
-        if self.flags.rule_book || self.flags.picture { LARGE_REQUEST_BYTES } else { MAX_FRAME_BYTES }
+        if self.flags.policy || self.flags.picture { LARGE_REQUEST_BYTES } else { MAX_FRAME_BYTES }
     }
 }
 
@@ -320,7 +321,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_unary_method_of_the_contract_has_one_row() {
+    fn every_unary_method_has_one_table_row() {
         let services = crate::pool::pool().services().filter(|service| service.package_name() == "hansard.v1");
         let methods = services.flat_map(|service| service.methods().collect::<Vec<_>>());
         let unary = methods.filter(|method| !method.is_client_streaming());
@@ -334,9 +335,9 @@ mod tests {
         assert_eq!(Method::find("hansard.v1.SessionService/Connect"), None);
     }
 
-    // Promise resources-are-bounded: No list is reckoned as a small answer.
+    // Promise resources-are-bounded: No list method is budgeted as a small response.
     #[test]
-    fn lists_have_a_weight() {
+    fn list_methods_never_have_small_weight() {
         for method in METHODS.iter().filter(|method| method.path.contains("/List")) {
             assert_ne!(method.weight, Weight::Small, "{}", method.path);
         }

@@ -1,4 +1,4 @@
-//! The descriptors of all our messages, for code that handles any of them by reflection.
+//! The descriptors of all of Hansard's messages, for code that uses reflection.
 
 use std::sync::LazyLock;
 
@@ -14,12 +14,13 @@ static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| {
     DescriptorPool::decode(FILE_DESCRIPTOR_SET).expect("tests/generated.rs keeps descriptors.bin valid")
 });
 
-/// The pool, built on first use (about a millisecond).
+/// Returns the descriptor pool, which is built on first use (in about a millisecond).
 pub fn pool() -> &'static DescriptorPool {
     &POOL
 }
 
-/// A `FileDescriptorSet` of what clients may call and of its imports; without the cluster's inside, and without comments.
+/// Returns an encoded `FileDescriptorSet` of the public API and its imports, without cluster-internal files or
+/// comments.
 pub fn public() -> Vec<u8> {
     let mut set =
         FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).expect("tests/generated.rs keeps descriptors.bin valid");
@@ -27,13 +28,12 @@ pub fn public() -> Vec<u8> {
     set.encode_to_vec()
 }
 
-/// The descriptor of a message, by its full name such as `hansard.v1.Room`.
+/// Looks up a message by its full name, such as `hansard.v1.Room`.
 pub fn message(full_name: &str) -> Option<MessageDescriptor> {
     POOL.get_message_by_name(full_name)
 }
 
-/// The descriptor of a method, by its gRPC path with or without the leading slash, such as
-/// `hansard.v1.RoomService/CreateRoom`.
+/// Looks up a method by its gRPC path, such as `hansard.v1.RoomService/CreateRoom`. A leading slash is optional.
 pub fn method(path: &str) -> Option<MethodDescriptor> {
     let (service, name) = path.strip_prefix('/').unwrap_or(path).split_once('/')?;
     let service = POOL.get_service_by_name(service)?;
@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn holds_all_that_json_needs() {
+    fn pool_contains_all_types_needed_for_json() {
         for name in [
             "hansard.v1.ConnectRequest",
             "hansard.cluster.v1.LinkRequest",
@@ -61,8 +61,8 @@ mod tests {
     }
 
     #[test]
-    fn what_clients_get_stands_alone_and_is_not_the_clusters() {
-        let public = DescriptorPool::decode(&public()[..]).expect("every import is there");
+    fn public_descriptors_are_self_contained_without_cluster_types() {
+        let public = DescriptorPool::decode(&public()[..]).expect("all imports are included");
         assert!(public.get_service_by_name("hansard.v1.SessionService").is_some());
         assert!(public.get_message_by_name("hansard.cluster.v1.LinkRequest").is_none());
     }

@@ -1,9 +1,9 @@
-//! The source text of the `.proto` files from which clients are generated: those of `hansard.v1`, and all their
+//! The source text of the `.proto` files from which clients are generated: the package `hansard.v1` and all its
 //! imports.
 
 macro_rules! sources {
     ($($folder:literal / $path:literal),* $(,)?) => {
-        /// Each file's path, as others import it, and its text.
+        /// The import path and the text of each file.
         pub const SOURCES: &[(&str, &str)] = &[$(($path, include_str!(concat!("../", $folder, "/", $path)))),*];
     };
 }

@@ -1,6 +1,6 @@
-//! `google.rpc.Status`: how every refusal and failure looks on the wire.
+//! Builds and inspects `google.rpc.Status`, the wire form of every refusal and failure.
 //!
-//! A status always has an `ErrorInfo` of the domain `hansard`; one that may be tried again has a `RetryInfo` too.
+//! A status always has an `ErrorInfo` with the domain `hansard`. A retryable status also has a `RetryInfo`.
 
 use std::time::Duration;
 
@@ -15,18 +15,18 @@ use crate::{
     rpc::{ErrorInfo, RetryInfo, Status},
 };
 
-/// The domain of all our `ErrorInfo`s.
+/// The `domain` of every `ErrorInfo` that Hansard creates.
 pub const DOMAIN: &str = "hansard";
 
-/// How long a client should wait before it tries again, when nothing better is known. Clients add jitter.
+/// The default time that a client should wait before a retry. Clients add jitter.
 pub const DEFAULT_RETRY: Duration = Duration::from_millis(100);
 
-/// A status with an `ErrorInfo`.
+/// Builds a status with an `ErrorInfo`.
 pub fn new(code: Code, reason: &str, message: impl Into<String>) -> Status {
     with_metadata(code, reason, message, [])
 }
 
-/// A status with an `ErrorInfo` that says what it speaks of, such as `("room", id)` or `("limit", "16384")`.
+/// Builds a status whose `ErrorInfo` has metadata, such as `("room", id)` or `("limit", "16384")`.
 pub fn with_metadata<const N: usize>(
     code: Code,
     reason: &str,
@@ -41,12 +41,12 @@ pub fn with_metadata<const N: usize>(
     Status { code: code as i32, message: message.into(), details: vec![any::pack(&info)] }
 }
 
-/// A status with an `ErrorInfo` and a `RetryInfo`.
+/// Builds a status with an `ErrorInfo` and a `RetryInfo`.
 pub fn retryable(code: Code, reason: &str, message: impl Into<String>, after: Duration) -> Status {
     add_retry(new(code, reason, message), after)
 }
 
-/// The status of a room's or meta's refusal. Those that were not decided for good may be tried again, and say so.
+/// Builds the status for a refusal by a room or by `meta`. Refusals that are not final get a `RetryInfo`.
 pub fn from_refusal(refusal: Refusal) -> Status {
     let status = new(code_of_kind(refusal.kind()), refusal.reason(), refusal.to_string());
     if refusal.kind() == RefusalKind::Aborted || matches!(refusal, Refusal::RateLimited | Refusal::RoomClosed) {
@@ -55,13 +55,14 @@ pub fn from_refusal(refusal: Refusal) -> Status {
     status
 }
 
-/// The status of a refusal by a rule of the company's own, with what that says to people, which may be nothing.
+/// Builds the status for a refusal by a rule of the company's policy. `note` is the rule's message to users, and may be
+/// empty.
 pub fn from_refusal_with(refusal: Refusal, note: &str) -> Status {
     let message = if note.is_empty() { refusal.to_string() } else { format!("{note} ({refusal})") };
     with_metadata(code_of_kind(refusal.kind()), refusal.reason(), message, [("note", note.to_owned())])
 }
 
-/// The refusal that a status stems from, if it stems from one.
+/// Returns the refusal from which a status was built, if any.
 pub fn refusal_of(status: &Status) -> Option<Refusal> {
     let reason = reason_of(status)?;
     Refusal::ALL.iter().copied().find(|refusal| refusal.reason() == reason)
@@ -79,12 +80,12 @@ const fn code_of_kind(kind: RefusalKind) -> Code {
     }
 }
 
-/// The outcome of a mutating request is unknown: the same request with the same id will tell.
+/// Builds the status for a mutating request whose outcome is unknown. A retry with the same request id resolves it.
 pub fn unknown_outcome(message: impl Into<String>) -> Status {
     retryable(Code::Unavailable, crate::reason::OUTCOME_UNKNOWN, message, DEFAULT_RETRY)
 }
 
-/// Adds a `RetryInfo`, in the place of one that is there already.
+/// Adds a `RetryInfo`, replacing any existing `RetryInfo`.
 pub fn add_retry(mut status: Status, after: Duration) -> Status {
     status.details.retain(|detail| !any::is::<RetryInfo>(detail));
     let retry_delay = prost_types::Duration::try_from(after).ok();
@@ -92,28 +93,28 @@ pub fn add_retry(mut status: Status, after: Duration) -> Status {
     status
 }
 
-/// The status's code; `Unknown` for a number that is no gRPC code.
+/// Returns the status's gRPC code, or `Unknown` if the number is not a valid code.
 pub fn code_of(status: &Status) -> Code {
     Code::from_i32(status.code)
 }
 
-/// The status's `ErrorInfo`, if it has one of our domain.
+/// Returns the status's `ErrorInfo` with the domain `hansard`, if any.
 pub fn info_of(status: &Status) -> Option<ErrorInfo> {
     let mut infos = status.details.iter().filter_map(|detail| any::unpack::<ErrorInfo>(detail).ok());
     infos.find(|info| info.domain == DOMAIN)
 }
 
-/// The status's reason, if it has an `ErrorInfo` of our domain.
+/// Returns the reason from the status's `ErrorInfo` with the domain `hansard`, if any.
 pub fn reason_of(status: &Status) -> Option<String> {
     info_of(status).map(|info| info.reason)
 }
 
-/// Whether the status has this reason.
+/// Returns whether the status has the given reason.
 pub fn has_reason(status: &Status, reason: &str) -> bool {
     reason_of(status).is_some_and(|found| found == reason)
 }
 
-/// How long to wait before trying again, if the status says that it may be tried again.
+/// Returns how long to wait before a retry, or `None` if the status has no `RetryInfo`.
 pub fn retry_after(status: &Status) -> Option<Duration> {
     let mut infos = status.details.iter().filter_map(|detail| any::unpack::<RetryInfo>(detail).ok());
     infos.next().map(|info| {
@@ -122,9 +123,11 @@ pub fn retry_after(status: &Status) -> Option<Duration> {
     })
 }
 
-/// Whether the outcome of the request is unknown, so that it must be sent again with the same id. All else is a refusal:
-/// it was not and will not be done. Ours are UNAVAILABLE, DEADLINE_EXCEEDED and ABORTED; the others are what proxies and
-/// broken streams leave behind.
+/// Returns whether the request's outcome is unknown, so that it must be retried with the same request id. Any other
+/// status is a refusal: the request had no effect and never will.
+///
+/// Hansard reports an unknown outcome as `UNAVAILABLE`, `DEADLINE_EXCEEDED` or `ABORTED`. The other codes come from
+/// proxies and broken streams.
 pub fn is_unknown_outcome(status: &Status) -> bool {
     matches!(
         code_of(status),
@@ -132,12 +135,13 @@ pub fn is_unknown_outcome(status: &Status) -> bool {
     )
 }
 
-/// As gRPC sends it: the details travel in `grpc-status-details-bin`.
+/// Converts a status for gRPC, which sends the details in `grpc-status-details-bin`.
 pub fn to_tonic(status: &Status) -> tonic::Status {
     tonic::Status::with_details(code_of(status), status.message.clone(), status.encode_to_vec().into())
 }
 
-/// From gRPC. Details that can't be read, and those of proxies that send none, leave the code and the message.
+/// Converts a status from gRPC. If the details are malformed or missing (as from a proxy), only the code and the
+/// message are kept.
 pub fn from_tonic(status: &tonic::Status) -> Status {
     let mut read = Status::decode(status.details()).unwrap_or_default();
     read.code = status.code() as i32;
@@ -163,7 +167,7 @@ impl From<tonic::Status> for Status {
     }
 }
 
-/// What a call is told that needs more than an office has which is cut off. An earlier try may have been done.
+/// Builds the status for a call that an isolated office cannot serve. An earlier attempt may still have taken effect.
 pub fn office_alone(site: &str) -> Status {
     let text = format!(
         "the office {site} is isolated, and this request needs another office; this attempt had no effect, so try \
@@ -172,7 +176,7 @@ pub fn office_alone(site: &str) -> Status {
     retryable(Code::Unavailable, crate::reason::OFFICE_ALONE, text, Duration::from_secs(1))
 }
 
-/// What is told to whoever signs in at an office that has been cut off for longer than people may.
+/// Builds the status for a sign-in at an office that has been isolated for longer than its sign-in period.
 pub fn sign_in_over() -> Status {
     let text = "sign-in is unavailable because this office has been isolated for too long; \
                 try again when the WAN link is restored";
@@ -185,7 +189,7 @@ mod tests {
     use crate::reason;
 
     #[test]
-    fn says_why_and_when_to_try_again() {
+    fn retryable_status_has_reason_and_delay() {
         let after = Duration::from_millis(250);
         let status = retryable(Code::ResourceExhausted, reason::RATE_LIMITED, "slow down", after);
         assert_eq!(reason_of(&status).as_deref(), Some("RATE_LIMITED"));
@@ -195,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_has_no_retry() {
+    fn plain_status_has_no_retry_info() {
         let status = with_metadata(Code::NotFound, "ROOM_UNKNOWN", "no such room", [("room", "00".into())]);
         assert_eq!(retry_after(&status), None);
         assert_eq!(info_of(&status).unwrap().metadata["room"], "00");
@@ -203,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn every_refusal_has_a_status_and_comes_back() {
+    fn every_refusal_round_trips_through_status() {
         for refusal in Refusal::ALL.iter().copied() {
             let status = from_refusal(refusal);
             assert_eq!(refusal_of(&status), Some(refusal));
@@ -215,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn survives_grpc() {
+    fn status_round_trips_through_grpc() {
         let status = unknown_outcome("the leader went away");
         let carried = to_tonic(&status);
         assert_eq!(carried.code(), Code::Unavailable);
@@ -225,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn reads_what_proxies_send() {
+    fn status_without_valid_details_keeps_its_code() {
         let bare = tonic::Status::unavailable("connection reset");
         let status = from_tonic(&bare);
         assert_eq!(reason_of(&status), None);
@@ -235,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn ignores_details_of_others() {
+    fn error_info_of_other_domain_is_ignored() {
         let foreign = ErrorInfo { reason: "QUOTA".into(), domain: "example.com".into(), ..ErrorInfo::default() };
         let status = Status { code: 8, message: String::new(), details: vec![any::pack(&foreign)] };
         assert_eq!(reason_of(&status), None);

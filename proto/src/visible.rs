@@ -6,7 +6,7 @@ use hansard_domain::matching::is_invisible;
 /// Invisible characters that may end an emoji: the variation selector, and the tag that terminates a flag sequence.
 const ENDS_OF_EMOJI: [char; 2] = ['\u{fe0f}', '\u{e007f}'];
 
-/// Whether a text has no control characters, and begins and ends with something that is seen.
+/// Returns whether a text has no control characters, and begins and ends with a visible character.
 pub fn is_visible(text: &str) -> bool {
     let ends = text.chars().next().is_some_and(is_seen)
         && text.chars().next_back().is_some_and(|last| is_seen(last) || ENDS_OF_EMOJI.contains(&last));
@@ -23,7 +23,7 @@ mod tests {
 
     // Promise bad-input-is-refused.
     #[test]
-    fn names_begin_and_end_with_what_is_seen() {
+    fn names_must_begin_and_end_with_visible_character() {
         for good in [
             "a",
             "Zoe\u{308}",

@@ -1,21 +1,21 @@
-//! Estimates the largest size of a node's answer to each call. Nodes limit the total on each link, and routers for each
-//! person.
+//! Estimates the maximum size of a node's response to each call. Nodes limit the total per link, and routers limit it
+//! per user.
 
 use hansard_domain::limits::{MAX_FOUND_BYTES, MAX_NOTES_BYTES, MAX_PAGE_BYTES};
 
 use crate::cluster::v1::node_call::Call;
 use crate::methods::Method;
 
-/// KiB that any answer is reckoned with at most: a page of the largest size.
+/// The largest estimate for any response, in KiB: a page of the maximum size.
 pub const MAX_ANSWER_KIB: u32 = 2_112;
 
-/// KiB that a listing may have: 1,000 rooms with their names.
+/// The estimate for a list, in KiB: 1,000 rooms with their names.
 const LISTING_KIB: u32 = 256;
 
-/// KiB that a listing of people may have: 1,000 accounts, most of which say little.
+/// The estimate for a list of users, in KiB: 1,000 accounts, most of them with short profiles.
 const PEOPLE_KIB: u32 = 1_024;
 
-/// How large the answer of a public method may be.
+/// The size class of a public method's response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Weight {
     /// A few rows at most.
@@ -31,7 +31,7 @@ pub enum Weight {
 }
 
 impl Weight {
-    /// KiB that a node's answer is reckoned with.
+    /// Returns the estimated maximum size of a node's response, in KiB.
     pub fn kib(self) -> u32 {
         match self {
             Self::Small => 0,
@@ -43,7 +43,8 @@ impl Weight {
     }
 }
 
-/// KiB that the answer to a call may have; 0 where it is a few rows at most, and no page. Each call stands here, so that a new one can't be forgotten.
+/// Returns the estimated maximum size of the response to a call in KiB, or 0 if it is only a few rows. The match is
+/// exhaustive, so that a new call cannot be forgotten.
 pub fn answer_kib(call: &Call) -> u32 {
     match call {
         Call::Read(read) => Method::find(&read.method).map_or(0, |method| method.weight.kib()),
@@ -60,10 +61,10 @@ pub fn answer_kib(call: &Call) -> u32 {
         | Call::AskReview(_) => page_kib(MAX_PAGE_BYTES),
         Call::Search(_) | Call::SearchRecord(_) => page_kib(MAX_FOUND_BYTES),
         Call::ScanPeople(_) | Call::ReadPeople(_) | Call::FindAccounts(_) | Call::ScanKeeping(_) => PEOPLE_KIB,
-        // Reasons and notes stand in these, up to a thousand of them.
+        // These responses contain up to a thousand reasons and notes.
         Call::Quarantine(_) | Call::LookAtSent(_) | Call::CheckRooms(_) | Call::ReadPolicy(_) => PEOPLE_KIB,
         Call::RehearseRooms(_) => PEOPLE_KIB,
-        // Routers of the second feature level ask for a thousand people at once.
+        // Routers at the second feature level request a thousand users at once.
         Call::ReadNotes(wanted) => {
             let all = u32::try_from(wanted.people.len() * MAX_NOTES_BYTES / 1_024 + 1).unwrap_or(u32::MAX);
             all.min(MAX_ANSWER_KIB)
@@ -79,7 +80,7 @@ pub fn answer_kib(call: &Call) -> u32 {
         | Call::ReadCredentials(_)
         | Call::ReadHashes(_)
         | Call::ReadSigners(_) => LISTING_KIB,
-        // Answers of a few rows at most.
+        // These responses have a few rows at most.
         Call::Propose(_)
         | Call::Claim(_)
         | Call::ReuseRoom(_)
@@ -105,7 +106,7 @@ pub fn answer_kib(call: &Call) -> u32 {
     }
 }
 
-/// An entry weighs more than its content, and the last one may cross the bound.
+/// Adds headroom, because an entry is larger than its content and a page's last entry may exceed the limit.
 fn page_kib(bytes: usize) -> u32 {
     u32::try_from(2 * bytes / 1_024 + 32).expect("pages are bounded")
 }
@@ -116,13 +117,13 @@ mod tests {
     use crate::cluster::v1::{ReadHistory, ReadNotes};
 
     #[test]
-    fn notes_weigh_as_much_as_people_may_have_written() {
+    fn read_notes_estimate_grows_with_users_up_to_cap() {
         let of = |people| answer_kib(&Call::ReadNotes(ReadNotes { people: vec![vec![1; 16].into(); people], kind: 1 }));
         assert_eq!((of(1), of(128), of(1_000)), (9, 1_025, MAX_ANSWER_KIB));
     }
 
     #[test]
-    fn no_page_weighs_more_than_any_answer_may() {
+    fn history_page_estimate_is_within_maximum() {
         assert!(answer_kib(&Call::ReadHistory(ReadHistory::default())) <= MAX_ANSWER_KIB);
     }
 }

@@ -1,4 +1,5 @@
-//! `src/gen` is what the `.proto` files say. `make gen` writes it anew (it runs this test with `HANSARD_GEN=1`).
+//! Checks that `src/gen` matches the `.proto` files. `make gen` regenerates it by running this test with
+//! `HANSARD_GEN=1`.
 
 use std::{fs, path::Path};
 
@@ -24,7 +25,7 @@ const FILES: &[&str] = &[
     "google/rpc/error_details.proto",
 ];
 
-/// Ties each request of the public unary methods to its response and its path.
+/// Generates the `Unary` impls, which link each public unary request to its response type and path.
 fn unary_methods(set: &prost_types::FileDescriptorSet) -> String {
     let mut code = "// This file is @generated from the .proto files.\n".to_owned();
     for service in set.file.iter().filter(|file| file.package() == "hansard.v1").flat_map(|file| &file.service) {

@@ -1,5 +1,6 @@
-//! The wire format does not change under its users: known messages have known bytes and known JSON. `HANSARD_GEN=1`
-//! writes the files anew; a change of a file that was released is a change of the contract.
+//! Checks that the binary and JSON encodings of known messages do not change.
+//!
+//! `HANSARD_GEN=1` regenerates the golden files. Changing a released file changes the client contract.
 
 // Promise rolling-upgrades.
 
@@ -43,14 +44,14 @@ fn down(frame: v1::connect_response::Frame) -> v1::ConnectResponse {
 }
 
 #[test]
-fn send() {
+fn send_frame_matches_golden_files() {
     let (request_id, room, text) = (REQUEST.into(), ROOM.into(), "Grüße, \"Denver\" ✓\n".into());
     let send = v1::Send { request_id, room, text, ..v1::Send::default() };
     check("send", &up(v1::connect_request::Frame::Send(send)));
 }
 
 #[test]
-fn event() {
+fn event_frames_match_golden_files() {
     let event = v1::Event {
         room: ROOM.into(),
         seq: 9_007_199_254_740_993,
@@ -75,13 +76,13 @@ fn event() {
 }
 
 #[test]
-fn gap() {
+fn gap_frame_matches_golden_files() {
     let gap = v1::Gap { room: ROOM.into(), from_seq: 1, to_seq: 41, reason: v1::GapReason::BeforeMembership as i32 };
     check("gap", &down(v1::connect_response::Frame::Gap(gap)));
 }
 
 #[test]
-fn refusal() {
+fn refusal_frames_match_golden_files() {
     let refused = status::with_metadata(
         tonic::Code::PermissionDenied,
         "NOT_MEMBER",
@@ -101,7 +102,7 @@ fn refusal() {
 }
 
 #[test]
-fn call_and_reply() {
+fn call_and_reply_frames_match_golden_files() {
     let create = v1::CreateRoomRequest {
         request_id: REQUEST.into(),
         name: "standup".into(),
@@ -125,7 +126,7 @@ fn call_and_reply() {
 }
 
 #[test]
-fn details_use_the_published_names() {
+fn status_details_use_google_rpc_type_names() {
     let status = status::unknown_outcome("x");
     let names: Vec<_> = status.details.iter().map(any::type_name).collect();
     assert_eq!(names, [rpc::ErrorInfo::full_name(), rpc::RetryInfo::full_name()]);

@@ -1,4 +1,5 @@
-//! ProtoJSON reads what people type, refuses the rest with a message that helps, and never panics.
+//! Checks that the ProtoJSON parser accepts hand-written input, rejects invalid input with a helpful message, and never
+//! panics.
 
 use hansard_proto::{
     any,
@@ -12,14 +13,14 @@ fn read(text: &str) -> Result<v1::ConnectRequest, JsonError> {
 }
 
 #[test]
-fn reads_both_spellings_and_both_kinds_of_numbers() {
+fn accepts_both_field_spellings_and_quoted_numbers() {
     let text = r#"{"follow":{"room":"r","after_seq":3}}"#;
     let camel = r#"{"follow":{"room":"r","afterSeq":"3"}}"#;
     assert_eq!(read(text).unwrap(), read(camel).unwrap());
 }
 
 #[test]
-fn reads_a_call_whose_type_stands_last() {
+fn accepts_call_body_with_type_field_last() {
     let text = r#"{"call":{"id":"1","method":"m","body":{"room":"r","@type":"type.googleapis.com/hansard.v1.GetRoomRequest"}}}"#;
     let Some(Frame::Call(call)) = read(text).unwrap().frame else { panic!("a call") };
     let body: v1::GetRoomRequest = any::unpack(&call.body.unwrap()).unwrap();
@@ -27,13 +28,13 @@ fn reads_a_call_whose_type_stands_last() {
 }
 
 #[test]
-fn refuses_unknown_fields_by_name() {
+fn unknown_field_error_names_the_field() {
     let error = read(r#"{"send":{"room":"r","txt":"hi"}}"#).unwrap_err().to_string();
     assert!(error.contains("txt") && error.contains("hansard.v1.ConnectRequest"), "{error}");
 }
 
 #[test]
-fn refuses_what_is_no_frame() {
+fn malformed_frames_are_rejected() {
     for text in [
         "",
         "null",
@@ -55,7 +56,7 @@ fn refuses_what_is_no_frame() {
 }
 
 #[test]
-fn refuses_deep_nesting_before_it_parses() {
+fn deep_nesting_is_rejected_before_parsing() {
     let deep = format!("{}{}", "[".repeat(100_000), "]".repeat(100_000));
     assert!(matches!(read(&deep), Err(JsonError::TooDeep)));
     let braces_in_text = format!(r#"{{"send":{{"text":"{}"}}}}"#, "[{".repeat(5_000));
@@ -63,7 +64,7 @@ fn refuses_deep_nesting_before_it_parses() {
 }
 
 #[test]
-fn refuses_to_write_messages_nested_in_any_without_end() {
+fn encoding_deeply_nested_any_fails() {
     let mut body = any::pack(&v1::Ping { nonce: 1 });
     for id in 0..1_000 {
         let method = String::new();
@@ -81,12 +82,12 @@ fn refuses_to_write_an_any_of_unknown_type() {
 }
 
 #[test]
-fn writes_all_fields_when_asked() {
+fn encode_all_fields_includes_default_values() {
     let text = json::encode_all_fields(&v1::Event::default()).unwrap();
     assert!(text.contains(r#""text":"""#) && text.contains(r#""seq":"0""#), "{text}");
 }
 
-/// Pieces of frames, so that random texts get further than the first byte.
+/// Concatenates fragments of frames, so that random input gets past the parser's first byte.
 fn soup() -> impl Strategy<Value = String> {
     let piece = prop::sample::select(vec![
         "{",
@@ -141,7 +142,7 @@ proptest! {
     }
 
     #[test]
-    fn what_was_written_is_read(room in ".*", text in ".*", seq in any::<u64>(), role in 0..4_i32) {
+    fn event_round_trips_through_json(room in ".*", text in ".*", seq in any::<u64>(), role in 0..4_i32) {
         let event = v1::Event { room, seq, text, role, ..v1::Event::default() };
         let back: v1::Event = json::decode(&json::encode(&event).unwrap()).unwrap();
         prop_assert_eq!(back, event);

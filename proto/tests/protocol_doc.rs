@@ -18,14 +18,14 @@ fn read(path: &str) -> String {
     fs::read_to_string(root.join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// The row of a table that speaks of a reason.
+/// Returns the table row that documents `reason`.
 fn row<'a>(page: &'a str, reason: &str) -> Option<&'a str> {
     page.lines().find(|line| line.starts_with(&format!("| `{reason}` |")))
 }
 
 // Promise protocol-is-enough.
 #[test]
-fn every_frame_is_shown_as_it_is_typed() {
+fn manual_has_valid_example_of_every_frame() {
     let page = read(MANUAL);
     let conversations = page.split("```conversation\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
     let (mut up, mut down) = (BTreeSet::new(), BTreeSet::new());
@@ -51,19 +51,19 @@ fn every_frame_is_shown_as_it_is_typed() {
     }
 }
 
-/// The page with other rows in the table that begins with `head`.
+/// Returns `page` with `rows` replacing the rows of the table that begins with `head`.
 fn with_rows(page: &str, head: &str, rows: &[String]) -> String {
     let (before, rest) = page.split_once(head).unwrap_or_else(|| panic!("no table begins with {head}"));
     let (_, after) = rest.split_once("\n\n").expect("a table ends with an empty line");
     format!("{before}{head}{}\n\n{after}", rows.join("\n"))
 }
 
-/// The methods whose comments begin with "For operators".
+/// Returns the methods whose comments begin with "For operators".
 fn for_operators() -> BTreeSet<String> {
     let files = ["room", "message", "person", "account", "policy", "cluster", "audit", "operator"];
     let text: String = files.map(|file| read(&format!("proto/proto/hansard/v1/{file}.proto"))).concat();
     let blocks = text.split("\n  // For operators: ").skip(1);
-    // Fields can be for operators as well.
+    // Skip fields, whose comments can have the same prefix.
     let method = |block: &str| {
         let line = block.lines().skip(1).find(|line| !line.starts_with("  //"))?;
         Some(line.strip_prefix("  rpc ")?.split('(').next()?.to_owned())
@@ -73,7 +73,7 @@ fn for_operators() -> BTreeSet<String> {
 
 /// `make gen` regenerates the tables.
 #[test]
-fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
+fn method_and_refusal_tables_match_the_code() {
     let page = read(REFERENCE);
     let operators = for_operators();
     let mut groups: BTreeMap<(&str, Scope), [Vec<String>; 2]> = BTreeMap::new();
@@ -113,7 +113,7 @@ fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
 }
 
 #[test]
-fn every_other_reason_is_named() {
+fn reference_lists_every_reason_constant() {
     let page = read(REFERENCE);
     for file in ["proto/src/reason.rs", "router/base/src/reason.rs"] {
         let source = read(file);
@@ -127,14 +127,14 @@ fn every_other_reason_is_named() {
     }
 }
 
-/// Pairs such as `Code::Aborted, reason::IDLE` in the sources below a folder.
+/// Collects pairs such as `Code::Aborted, reason::IDLE` from the Rust sources under `folder`.
 fn codes(folder: &Path, found: &mut Vec<(String, String)>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
             codes(&path, found);
         } else if path.extension().is_some_and(|extension| extension == "rs") {
-            // WebSocket's codes are no codes of gRPC.
+            // WebSocket close codes are not gRPC codes.
             let text = fs::read_to_string(&path).unwrap().replace("CloseCode::", "");
             for after in text.split("Code::").skip(1) {
                 let word =
@@ -150,7 +150,7 @@ fn codes(folder: &Path, found: &mut Vec<(String, String)>) {
 }
 
 #[test]
-fn codes_are_those_that_are_sent() {
+fn documented_grpc_codes_match_the_sources() {
     let page = read(REFERENCE);
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let mut sent = vec![];

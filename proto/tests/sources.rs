@@ -1,4 +1,4 @@
-//! The `.proto` files that clients take along say what the router speaks, and lack nothing.
+//! Checks that the exported `.proto` files are complete and match the router's protocol.
 
 use std::fs;
 
@@ -6,10 +6,10 @@ use hansard_proto::{SOURCES, pool};
 use prost::Message;
 use prost_types::{FileDescriptorProto, FileDescriptorSet};
 
-// Promise protocol-is-enough: The protocol's definitions can be copied out whole, and a router serves them where it is
-// set to.
+// Promise protocol-is-enough: The complete protocol definitions can be exported, and a router serves them if configured
+// to.
 #[test]
-fn what_is_taken_along_compiles_alone_and_is_what_the_router_speaks() {
+fn exported_protos_compile_and_match_served_descriptors() {
     let folder = tempfile::tempdir().unwrap();
     for (path, text) in SOURCES {
         let file = folder.path().join(path);

@@ -1,5 +1,6 @@
-//! What auditors, records officers and operators are shown. Rows of `meta` are converted from their key and value, and
-//! `None` means that one cannot be read.
+//! Converts audit data into the messages that auditors, records officers and operators receive.
+//!
+//! The functions that take the key and value of a `meta` row return `None` if the row cannot be decoded.
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;
@@ -13,10 +14,9 @@ pub use super::deed::deed;
 use super::{clamped_timestamp, named, optional_timestamp};
 use crate::v1;
 
-/// One of this module's conversions of a row of `meta`.
+/// A function that converts the key and value of a `meta` row into an API message.
 pub type ShowRow<T> = fn(&[u8], &[u8]) -> Option<T>;
 
-/// A case.
 pub fn case(_key: &[u8], row: &[u8]) -> Option<v1::Case> {
     let case = Case::decode(row).ok()?;
     Some(v1::Case {
@@ -29,7 +29,7 @@ pub fn case(_key: &[u8], row: &[u8]) -> Option<v1::Case> {
     })
 }
 
-/// An auditor's scope.
+/// Converts an auditor's scope.
 pub fn scope(key: &[u8], row: &[u8]) -> Option<v1::AuditScope> {
     let scope = Scope::decode(row).ok()?;
     Some(v1::AuditScope {
@@ -47,7 +47,7 @@ pub fn scope(key: &[u8], row: &[u8]) -> Option<v1::AuditScope> {
     })
 }
 
-/// A legal hold.
+/// Converts a legal hold.
 pub fn hold(key: &[u8], row: &[u8]) -> Option<v1::Hold> {
     let hold = Hold::decode(row).ok()?;
     Some(v1::Hold {
@@ -72,13 +72,13 @@ fn extent(extent: &Extent) -> v1::Extent {
     }
 }
 
-/// A collection of messages.
+/// Converts a collection of messages.
 pub fn collection(_key: &[u8], row: &[u8]) -> Option<v1::Collection> {
     let Collection { case, name, note, made_by, made_us, messages } = Collection::decode(row).ok()?;
     Some(v1::Collection { case, name, note, messages, made_by: made_by.to_string(), made: optional_timestamp(made_us) })
 }
 
-/// A version of the notice.
+/// Converts one version of the notice that users must accept.
 pub fn notice(key: &[u8], row: &[u8]) -> Option<v1::Notice> {
     let notice = Notice::decode(row).ok()?;
     Some(v1::Notice {
@@ -91,7 +91,7 @@ pub fn notice(key: &[u8], row: &[u8]) -> Option<v1::Notice> {
     })
 }
 
-/// Somebody's acceptance of the notice.
+/// Converts a user's acceptance of the notice.
 pub fn acceptance(key: &[u8], row: &[u8]) -> Option<v1::Acceptance> {
     let (person, accepted) = (PersonId::from_slice(key.get(1..)?).ok()?, Acceptance::decode(row).ok()?);
     Some(v1::Acceptance {
@@ -101,7 +101,7 @@ pub fn acceptance(key: &[u8], row: &[u8]) -> Option<v1::Acceptance> {
     })
 }
 
-/// For how long contents may be kept.
+/// Converts a retention rule, which is the maximum time for which content is kept.
 pub fn retention(key: &[u8], row: &[u8]) -> Option<v1::Retention> {
     let (of, seconds) = RetentionTarget::read(key, row)?;
     let of = match of {
@@ -112,7 +112,7 @@ pub fn retention(key: &[u8], row: &[u8]) -> Option<v1::Retention> {
     Some(v1::Retention { of: Some(of), keep: keep(seconds) })
 }
 
-/// For how long contents must be kept.
+/// Converts a minimum retention period.
 pub fn least_time(key: &[u8], row: &[u8]) -> Option<v1::LeastTime> {
     let (of, least) = read_least(key, row)?;
     let of = match of {
@@ -129,7 +129,7 @@ pub fn keep(seconds: u64) -> Option<prost_types::Duration> {
     Some(prost_types::Duration { seconds, nanos: 0 })
 }
 
-/// Somebody whose messages are stopped.
+/// Converts the spam throttle's block on a sender.
 pub fn stopped(person: PersonId, stop: &Stop) -> v1::StoppedSending {
     v1::StoppedSending {
         person: named(person),
@@ -141,7 +141,7 @@ pub fn stopped(person: PersonId, stop: &Stop) -> v1::StoppedSending {
     }
 }
 
-/// An entry as auditors see it. `state` is the number of a [`ContentState`].
+/// Converts an entry for an auditor. `state` is the number of a [`ContentState`].
 pub fn talk_entry(event: v1::Event, state: u32) -> v1::TalkEntry {
     let state = match state {
         number if number == ContentState::Edited as u32 => v1::ContentState::Edited,
@@ -151,7 +151,8 @@ pub fn talk_entry(event: v1::Event, state: u32) -> v1::TalkEntry {
     v1::TalkEntry { event: Some(event), state: state.into() }
 }
 
-/// A quarantined file. `place` is its place in `message`; its state is taken from `judged`, the entry of the verdict.
+/// Converts a quarantined file. `position` is the file's position in `message`. The file's state comes from
+/// `verdict_event`.
 pub fn quarantined(place: u32, file: v1::File, message: v1::Event, judged: v1::Event) -> v1::QuarantinedFile {
     // The verdict may have been erased in the meantime.
     let verdict = judged.file_verdict.unwrap_or_default();
@@ -167,28 +168,27 @@ pub fn quarantined(place: u32, file: v1::File, message: v1::Event, judged: v1::E
     }
 }
 
-/// A file of a message.
+/// Converts a file that is attached to a message.
 pub fn file(file: File, state: v1::FileState) -> v1::File {
     let File { name, bytes, media_type, sha256, .. } = file;
     v1::File { name, bytes, media_type, sha256: HEXLOWER.encode(&sha256), state: state.into() }
 }
 
-/// An item of the review queue, with what a reviewer needs to judge it.
+/// An item of the review queue, with the context that a reviewer needs to decide on it.
 #[derive(Debug)]
 pub struct QueuedReview {
-    /// Its number in the shard's queue.
+    /// The item's number in the shard's queue.
     pub number: u64,
-    /// Its row.
     pub item: ReviewItem,
-    /// What was written, encoded; empty if it is erased.
+    /// The encoded content under review. Empty if it has been erased.
     pub content: Bytes,
-    /// Empty for a direct talk.
+    /// Empty for a DM.
     pub room_name: String,
-    /// The other person of a direct talk.
+    /// The other participant of a DM.
     pub peer: Option<PersonId>,
 }
 
-/// An item of the review queue.
+/// Converts an item of the review queue.
 pub fn review(QueuedReview { number, item, content, room_name, peer }: QueuedReview) -> Option<v1::ReviewItem> {
     let content = Content::decode(&content).ok()?;
     let room = item.action.place().unwrap_or_default();

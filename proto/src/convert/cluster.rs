@@ -1,10 +1,10 @@
-//! Converts the cluster's status, in one form for operators and one for everyone else.
+//! Removes the operator-only parts from the cluster's status.
 
 use crate::cluster::v1::Status;
 
 impl Status {
-    /// Without what is for operators: where nodes are, and how far each shard is, which tells how much is said in rooms
-    /// that one is not in.
+    /// Returns the status without node addresses, free disk space and shard progress. A shard's progress would reveal
+    /// the activity in rooms of which the caller is not a member.
     #[must_use]
     pub fn for_everybody(mut self) -> Self {
         for status in &mut self.nodes {

@@ -1,4 +1,4 @@
-//! Says in words what was done with the record.
+//! Converts audit events, and describes each in a line of text.
 
 use bytes::Bytes;
 use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, RecordDeed, RetentionTarget};
@@ -9,7 +9,7 @@ use hansard_domain::{ErasureId, read::RecordEntry, stored_text::display_event};
 use super::{clamped_timestamp, named, optional_timestamp};
 use crate::v1;
 
-/// A row of the list of deeds; `None` if it cannot be read.
+/// Converts a row of the audit event list. Returns `None` if the row cannot be decoded.
 pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
     let RecordDeed { case, act, entry } = RecordDeed::decode(&Bytes::copy_from_slice(row)).ok()?;
     let action = entry.content().and_then(|content| AuditAction::from_content(entry.header.kind, &content).ok());
@@ -53,7 +53,7 @@ pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
     })
 }
 
-/// What an operator or a directory has done to somebody's account.
+/// Describes an account change made by an operator or by the company's directory.
 fn account_words(entry: &RecordEntry) -> Option<String> {
     let action = AccountAction::from_content(entry.header.kind, &entry.content()?).ok()?;
     if let AccountAction::LinkSubject { person, subject, .. } = action {
@@ -78,7 +78,7 @@ fn account_words(entry: &RecordEntry) -> Option<String> {
     })
 }
 
-/// What an act of two people does to the record.
+/// Describes the change that an approval request makes. Returns an empty string for changes unrelated to compliance.
 fn act_words(act: Deed) -> String {
     match act {
         Deed::GiveScope(scope) => format!("scope {scope}"),

@@ -1,4 +1,4 @@
-//! Converts entries between domain's type, the form between nodes and routers, and the events that clients see.
+//! Converts entries between the domain type, the wire form used by nodes and routers, and the events that clients see.
 
 use bytes::Bytes;
 use hansard_domain::{
@@ -25,7 +25,7 @@ impl From<&Entry> for wire::Entry {
     }
 }
 
-/// All but the content, which is shared and never copied.
+/// Converts all fields except the content, which the caller shares instead of copying.
 fn head(entry: &Entry) -> wire::Entry {
     wire::Entry {
         seq: entry.seq,
@@ -70,7 +70,7 @@ impl TryFrom<&wire::Entry> for Entry {
     }
 }
 
-/// The entry as a room's members see it. Fails only on content that domain did not write.
+/// Converts an entry into the event that a room's members see. Fails only if the content cannot be decoded.
 pub fn event(room: RoomId, entry: &Entry) -> Result<v1::Event, ConvertError> {
     let in_thread = matches!(entry.kind, Kind::Reply | Kind::Scheduled);
     let shown = v1::Event {
@@ -90,8 +90,8 @@ pub fn event(room: RoomId, entry: &Entry) -> Result<v1::Event, ConvertError> {
     with_content(shown, &entry.content, entry.files)
 }
 
-/// The entry as a room's members see it, straight from a node. Kinds that only newer nodes know become `kind_N`, which
-/// clients show in a general form.
+/// Converts an entry from a node directly into the event that a room's members see. A kind that only newer nodes know
+/// becomes `kind_N`, which clients render generically.
 pub fn event_from_wire(room: RoomId, entry: &wire::Entry) -> Result<v1::Event, ConvertError> {
     let kind = u16::try_from(entry.kind).ok().and_then(Kind::from_number);
     let sender: Option<PersonId> = optional_id_of_bytes("actor", &entry.actor)?;
@@ -120,12 +120,13 @@ pub fn event_from_wire(room: RoomId, entry: &wire::Entry) -> Result<v1::Event, C
     with_content(shown, &entry.content, file_states(entry))
 }
 
-/// Whether clients can ask who did it: what the cluster and its scanners do has no sender.
+/// Returns whether the actor is a user whom clients can look up. Entries by the cluster or a virus scanner have no
+/// sender.
 fn is_person(actor: PersonId, kind: Option<Kind>) -> bool {
     actor != PersonId::SYSTEM && kind != Some(Kind::FileJudged)
 }
 
-/// Those that only newer nodes know count as none.
+/// Decodes the entry's file states. States that only newer nodes know are treated as unset.
 fn file_states(entry: &wire::Entry) -> FileStates {
     FileStates::from_number(entry.file_states.into()).unwrap_or_default()
 }
@@ -159,7 +160,7 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
     Ok(event)
 }
 
-/// The file without its key, and without where it lies.
+/// Converts a file for clients, omitting its encryption key and storage id.
 fn file(file: File, state: FileState) -> v1::File {
     let File { sha256, bytes, media_type, name, .. } = file;
     let sha256 = sha256.iter().map(|byte| format!("{byte:02x}")).collect();
@@ -167,7 +168,7 @@ fn file(file: File, state: FileState) -> v1::File {
 }
 
 fn file_state(state: FileState) -> i32 {
-    // 0 stands for what is not said.
+    // On the wire, 0 means "unspecified".
     state as i32 + 1
 }
 
@@ -213,14 +214,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn entries_come_back(entry in entries()) {
+        fn entry_round_trips_through_wire_form(entry in entries()) {
             let wire = wire::Entry::from(&entry);
             prop_assert_eq!(Entry::try_from(&wire), Ok(entry.clone()));
             prop_assert_eq!(wire::Entry::from(entry), wire);
         }
 
         #[test]
-        fn both_ways_show_the_same_event(entry in entries(), room: [u8; 16]) {
+        fn domain_and_wire_entries_yield_same_event(entry in entries(), room: [u8; 16]) {
             let room = RoomId::from_bytes(room);
             let shown = event(room, &entry).unwrap();
             prop_assert_eq!(event_from_wire(room, &wire::Entry::from(&entry)), Ok(shown.clone()));
@@ -230,7 +231,7 @@ mod tests {
         }
 
         #[test]
-        fn any_bytes_are_read_or_refused(bytes: Vec<u8>, content: Vec<u8>, id: Vec<u8>) {
+        fn converting_arbitrary_bytes_never_panics(bytes: Vec<u8>, content: Vec<u8>, id: Vec<u8>) {
             if let Ok(wire) = wire::Entry::decode(bytes.as_slice()) {
                 let _ = Entry::try_from(&wire);
                 let _ = event_from_wire(RoomId::default(), &wire);
@@ -242,14 +243,14 @@ mod tests {
     }
 
     #[test]
-    fn unknown_kinds_are_shown_in_a_general_form() {
+    fn unknown_kind_gets_generic_name() {
         let newer = wire::Entry { seq: 1, kind: 9_999, ..wire::Entry::default() };
         assert!(Entry::try_from(&newer).is_err());
         assert_eq!(event_from_wire(RoomId::default(), &newer).unwrap().kind, "kind_9999");
     }
 
     #[test]
-    fn a_reply_is_a_message_in_a_thread() {
+    fn reply_becomes_message_with_thread_seq() {
         let ids = ["1".repeat(32), "2".repeat(32)];
         let content = Content {
             mentions: Some(ids.concat()),
@@ -271,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_see_files_with_their_states_and_without_their_keys() {
+    fn event_includes_file_state_but_not_key() {
         let sent = File {
             id: FileId::from_bytes([1; 16]),
             key: FileKey([0xab; 32]),
@@ -291,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn the_system_has_no_sender() {
+    fn system_entry_has_empty_sender() {
         let entry = Entry {
             seq: 1,
             time_us: 0,

@@ -22,7 +22,7 @@ impl TryFrom<&cluster::v1::SeqGap> for Gap {
     }
 }
 
-/// The gap as clients see it.
+/// Converts a gap for clients.
 impl From<(RoomId, Gap)> for v1::Gap {
     fn from((room, gap): (RoomId, Gap)) -> Self {
         Self { room: text(room), from_seq: gap.from, to_seq: gap.to, reason: i32::from(gap.reason as u8) }
@@ -44,7 +44,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn gaps_come_back(from in 1_u64.., length: u16, number in 1_u32..=5) {
+        fn gap_round_trips_through_wire_form(from in 1_u64.., length: u16, number in 1_u32..=5) {
             let gap = Gap { from, to: from.saturating_add(length.into()), reason: reason_of(number).unwrap() };
             prop_assert_eq!(Gap::try_from(&cluster::v1::SeqGap::from(gap)), Ok(gap));
             let shown = v1::Gap::from((RoomId::from_bytes([7; 16]), gap));
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn impossible_gaps_are_refused() {
+    fn gap_with_invalid_range_or_reason_is_rejected() {
         for (from_seq, to_seq, reason) in [(0, 1, 1), (2, 1, 1), (1, 2, 0), (1, 2, 6)] {
             assert!(Gap::try_from(&cluster::v1::SeqGap { from_seq, to_seq, reason }).is_err());
         }

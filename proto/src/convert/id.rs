@@ -1,17 +1,17 @@
-//! Ids: 32 hexadecimal digits for clients, 16 bytes inside the cluster.
+//! Converts ids, which are 32 hexadecimal digits for clients and 16 bytes inside the cluster.
 
 use bytes::Bytes;
 use hansard_domain::{ClusterId, CredentialId, GroupId, PersonId, RequestId, RoomId, ShardId};
 
 use super::ConvertError;
 
-/// Any of domain's 128-bit ids.
+/// A 128-bit id type of the domain crate.
 pub trait WireId: Copy {
-    /// The id with these bytes.
+    /// Creates an id from its bytes.
     fn of(bytes: [u8; 16]) -> Self;
-    /// Its bytes.
+    /// Returns the id's bytes.
     fn raw(&self) -> &[u8; 16];
-    /// Reads 32 hexadecimal digits, or a UUID.
+    /// Parses 32 hexadecimal digits or a UUID.
     fn parse(text: &str) -> Option<Self>;
 }
 
@@ -35,7 +35,7 @@ macro_rules! wire_ids {
 
 wire_ids!(ClusterId, CredentialId, GroupId, PersonId, RequestId, RoomId, ShardId);
 
-/// The id as clients see it. Like `to_string`, several times as fast: every event has two.
+/// Formats an id for clients. Equivalent to `to_string` but several times faster, because every event has two ids.
 pub fn text<T: WireId>(id: T) -> String {
     const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let mut out = String::with_capacity(32);
@@ -46,23 +46,23 @@ pub fn text<T: WireId>(id: T) -> String {
     out
 }
 
-/// The id as nodes and routers see it.
+/// Encodes an id for messages between nodes and routers.
 pub fn bytes<T: WireId>(id: T) -> Bytes {
     Bytes::copy_from_slice(id.raw())
 }
 
-/// An id that a client wrote into `field`.
+/// Parses an id that a client sent in `field`.
 pub fn id_of_text<T: WireId>(field: &'static str, text: &str) -> Result<T, ConvertError> {
     T::parse(text).ok_or_else(|| ConvertError::new(field, "expected 32 hexadecimal digits or a UUID"))
 }
 
-/// An id that a node or router wrote into `field`.
+/// Decodes an id that a node or router sent in `field`.
 pub fn id_of_bytes<T: WireId>(field: &'static str, bytes: &[u8]) -> Result<T, ConvertError> {
     let raw = <[u8; 16]>::try_from(bytes);
     raw.map(T::of).map_err(|_| ConvertError::new(field, format!("expected 16 bytes, found {}", bytes.len())))
 }
 
-/// An id that may be absent: no bytes at all.
+/// Decodes an optional id. Empty bytes mean `None`.
 pub fn optional_id_of_bytes<T: WireId>(field: &'static str, bytes: &[u8]) -> Result<Option<T>, ConvertError> {
     if bytes.is_empty() {
         return Ok(None);
@@ -70,7 +70,7 @@ pub fn optional_id_of_bytes<T: WireId>(field: &'static str, bytes: &[u8]) -> Res
     id_of_bytes(field, bytes).map(Some)
 }
 
-/// Formats a person's id, or returns an empty string for the cluster itself.
+/// Formats a user's id, or returns an empty string for the cluster itself.
 pub fn named(person: PersonId) -> String {
     if person == PersonId::SYSTEM { String::new() } else { person.to_string() }
 }
@@ -83,7 +83,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn ids_come_back(raw: [u8; 16]) {
+        fn id_round_trips_as_text_and_bytes(raw: [u8; 16]) {
             let room = RoomId::from_bytes(raw);
             prop_assert_eq!(text(room), room.to_string());
             prop_assert_eq!(id_of_text("room", &text(room)), Ok(room));
@@ -91,7 +91,7 @@ mod tests {
         }
 
         #[test]
-        fn other_text_and_bytes_are_refused(bytes: Vec<u8>, text: String) {
+        fn id_of_wrong_length_is_rejected(bytes: Vec<u8>, text: String) {
             let read: Result<RoomId, _> = id_of_bytes("room", &bytes);
             prop_assert_eq!(read.is_ok(), bytes.len() == 16);
             let _: Result<RoomId, _> = id_of_text("room", &text);

@@ -1,7 +1,7 @@
-//! Conversions between wire types and those of `hansard-domain`.
+//! Conversions between wire types and the types of `hansard-domain`.
 //!
-//! Clients see ids as text and times as timestamps; inside the cluster ids are bytes and times microseconds. What comes from
-//! the wire is checked here; [`ConvertError`] says which field is wrong, and becomes an `INVALID_ARGUMENT`.
+//! Clients see ids as text and times as timestamps. Inside the cluster, ids are bytes and times are microseconds. Input
+//! from the wire is validated here. A [`ConvertError`] names the invalid field, and becomes an `INVALID_ARGUMENT`.
 
 pub mod audit;
 mod cluster;
@@ -27,18 +27,17 @@ use tonic::Code;
 
 use crate::{reason, rpc::Status, status};
 
-/// A field of a message that holds what it cannot hold.
+/// A field of a message has an invalid value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{field}: {what}")]
 pub struct ConvertError {
     /// The field's name, as in the `.proto` file.
     pub field: &'static str,
-    /// What is wrong with it.
+    /// A description of the problem.
     pub what: String,
 }
 
 impl ConvertError {
-    /// `what` is wrong with `field`.
     pub fn new(field: &'static str, what: impl Into<String>) -> Self {
         Self { field, what: what.into() }
     }

@@ -1,4 +1,4 @@
-//! Converts offices, as they are set and as operators ask for them.
+//! Converts office settings: both the current settings and the changes that operators request.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use hansard_domain::meta::{Form, MetaView, Office, OfficePlan, SiteName};
 use super::{ConvertError, duration};
 use crate::v1;
 
-/// The offices of a cluster, by site.
+/// Returns the cluster's offices, ordered by site.
 pub fn all(view: &MetaView) -> Vec<v1::Office> {
     let one = |(site, office): (&String, &Office)| {
         let form = view.shards_at(site).find_map(|place| place.home.as_ref()).map(|home| home.form);
@@ -17,16 +17,16 @@ pub fn all(view: &MetaView) -> Vec<v1::Office> {
     view.offices.iter().map(one).collect()
 }
 
-/// What an act would set.
+/// Converts the settings that an approval request would apply.
 pub fn planned(plan: &OfficePlan) -> v1::Office {
     let OfficePlan { site, shards, form, alone_s, sign_in_s, beyond, copies, .. } = *plan;
     shown(site.as_str(), shards.into(), Some(form), &Office { sign_in_s, beyond, copies, ..Office::new(alone_s) })
 }
 
-/// What an operator asks for.
+/// Validates the office settings that an operator requests.
 ///
 /// # Errors
-/// A field is missing, or out of its bounds.
+/// Fails if a field is missing or out of range.
 pub fn plan_of(office: &v1::Office, strict: Option<bool>) -> Result<OfficePlan, ConvertError> {
     let unfit = || format!("must be a site name of 1 to {MAX_OFFICE_BYTES} bytes, other than `*`");
     let site = SiteName::new(&office.site).ok_or_else(|| ConvertError::new("office.site", unfit()))?;
@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_plan_comes_back_and_what_is_wrong_with_one_is_named() {
+    fn plan_round_trips_and_errors_name_the_field() {
         let span = |seconds| Some(prost_types::Duration { seconds, nanos: 0 });
         let good = || v1::Office { site: "bangalore".into(), shards: 3, alone: span(60), ..v1::Office::default() };
         let plan = plan_of(&good(), None).unwrap();

@@ -4,7 +4,7 @@ use hansard_domain::Outcome;
 
 use crate::{cluster::v1::Proposed, rpc::Status, status};
 
-/// What a node answers: the commit, or why there is none.
+/// Converts an outcome into a node's response: the commit, or the refusal as a status.
 pub fn proposed(outcome: Outcome) -> Result<Proposed, Status> {
     match outcome {
         Outcome::Committed { seq, time_us, repeated } => Ok(Proposed { seq, time_us, repeated, provisional: false }),
@@ -12,7 +12,7 @@ pub fn proposed(outcome: Outcome) -> Result<Proposed, Status> {
     }
 }
 
-/// The outcome of a commit.
+/// Converts a node's commit response back into an outcome.
 pub fn outcome_of(proposed: &Proposed) -> Outcome {
     Outcome::Committed { seq: proposed.seq, time_us: proposed.time_us, repeated: proposed.repeated }
 }
@@ -24,7 +24,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn outcomes_come_back() {
+    fn commit_and_refusal_round_trip() {
         let committed = Outcome::Committed { seq: 3, time_us: 4, repeated: true };
         assert_eq!(outcome_of(&proposed(committed).unwrap()), committed);
         let refused = proposed(Outcome::Refused(Refusal::NotMember)).unwrap_err();

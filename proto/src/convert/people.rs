@@ -1,4 +1,4 @@
-//! Converts the rows of meta into what clients see: people, credentials, groups, acts and contacts.
+//! Converts rows of `meta` for clients: users, credentials, groups, approval requests and contacts.
 
 use hansard_domain::meta::PersonView;
 use hansard_domain::meta::accounts::audit::RetentionTarget;
@@ -13,12 +13,12 @@ use super::audit::keep;
 use super::{clamped_timestamp, named, optional_timestamp, timestamp_s};
 use crate::v1;
 
-/// A person as the caller sees them. A future absence is visible only to the person themselves.
+/// Converts a user as `caller` sees them. A future absence is visible only to the absent user.
 pub fn seen_by(caller: PersonId, person: &PersonView, now_us: i64) -> v1::Person {
     if person.person == caller { oneself(person, now_us) } else { self::person(person, now_us) }
 }
 
-/// A person, as others see them. An absence that is over by `now_us` is none.
+/// Converts a user as other users see them. Omits an absence that has ended or not yet begun at `now_us`.
 pub fn person(person: &PersonView, now_us: i64) -> v1::Person {
     let mut shown = oneself(person, now_us);
     let begins_s = shown.absence.as_ref().and_then(|absence| absence.from).map_or(i64::MIN, |from| from.seconds);
@@ -28,12 +28,12 @@ pub fn person(person: &PersonView, now_us: i64) -> v1::Person {
     shown
 }
 
-/// A person as they see themselves.
+/// Converts a user's own profile, including a future absence.
 pub fn oneself(person: &PersonView, now_us: i64) -> v1::Person {
     let known = &person.account.attributes;
     let text = |attribute| known.text(attribute).to_owned();
     let until_us = known.number(Attribute::AbsentUntil);
-    // A locked-out person shows no absence, not even its note.
+    // A deactivated user shows no absence, not even its note.
     let says = known.has(Attribute::Availability) && !known.has(Attribute::Inactive);
     let absent = says && until_us.is_none_or(|until_us| until_us > now_us);
     let absence = || v1::Absence {
@@ -66,15 +66,16 @@ pub fn oneself(person: &PersonView, now_us: i64) -> v1::Person {
     }
 }
 
-/// People in a list. It hides the company directory's account, which reads no messages. Only operators see that, so
-/// that they can lock it out.
+/// Converts a list of users. Hides the account of the company's directory, which reads no messages, from all but
+/// operators, who may need to deactivate it.
 pub fn listed(people: &[PersonView], for_operator: bool, now_us: i64) -> Vec<v1::Person> {
     let is_directory = |person: &PersonView| person.issuer == OWN_ISSUER && person.subject == DIRECTORY_SUBJECT;
     people.iter().filter(|it| for_operator || !is_directory(it)).map(|it| person(it, now_us)).collect()
 }
 
-/// The token of the page after `last`; empty if there is none. If that person is hidden, only half of their id is
-/// included, because `GetPeople` would resolve the full id to a name. Ids are random, so half is enough to resume.
+/// Returns the token of the page after `last`, or an empty string if `last` is `None`. If that user is hidden, the
+/// token includes only half of their id, because `GetPeople` would resolve the full id to a name. Ids are random, so
+/// half is enough to resume.
 pub fn token_after(last: Option<PersonId>, shown: &[PersonView]) -> String {
     let Some(last) = last else { return String::new() };
     let mut place = *last.as_bytes();
@@ -84,7 +85,7 @@ pub fn token_after(last: Option<PersonId>, shown: &[PersonView]) -> String {
     PersonId::from_bytes(place).to_string()
 }
 
-/// The name by which a rule book's text has a person: the user name, or else the id.
+/// Returns the name by which a policy refers to a user: the user name, or the id if there is no user name.
 pub fn name_in_book(person: &PersonView) -> String {
     match person.account.attributes.text(Attribute::UserName) {
         "" => person.person.to_string(),
@@ -92,11 +93,10 @@ pub fn name_in_book(person: &PersonView) -> String {
     }
 }
 
-/// A credential.
 pub fn credential(id: CredentialId, row: &Credential) -> v1::Credential {
     let known = &row.attributes;
     let label = match row.kind {
-        // Label an invitation with the invitee, since that is what people search for.
+        // Label an invitation with the invitee's name and email, since users search by those.
         CredentialKind::Invitation => [Attribute::Name, Attribute::Email].map(|it| known.text(it)).join(" "),
         _ => known.text(Attribute::Label).to_owned(),
     };
@@ -112,7 +112,6 @@ pub fn credential(id: CredentialId, row: &Credential) -> v1::Credential {
     }
 }
 
-/// A group.
 pub fn group((id, row): &Group) -> v1::Group {
     v1::Group {
         id: id.to_string(),
@@ -121,12 +120,12 @@ pub fn group((id, row): &Group) -> v1::Group {
     }
 }
 
-/// A contact of two people, or of a person with a room.
+/// Converts a contact between two users, or between a user and a room.
 pub fn contact((pair, contact): &Pair) -> v1::Contact {
     let [mut person, mut other] = pair.map(named);
     let room = contact.room.map(|room| room.to_string()).unwrap_or_default();
     if !room.is_empty() {
-        // One side of the pair holds the room's id instead of a person's.
+        // One side of the pair holds the room's id instead of a user's.
         (person, other) = (if person == room { other } else { person }, String::new());
     }
     v1::Contact {
@@ -139,7 +138,7 @@ pub fn contact((pair, contact): &Pair) -> v1::Contact {
     }
 }
 
-/// A question for a contact.
+/// Converts a contact request.
 pub fn contact_ask(number: u64, ask: Ask) -> v1::ContactAsk {
     v1::ContactAsk {
         id: number.to_string(),
@@ -152,7 +151,7 @@ pub fn contact_ask(number: u64, ask: Ask) -> v1::ContactAsk {
     }
 }
 
-/// An act of two people.
+/// Converts an approval request.
 pub fn act(number: u64, act: Act) -> v1::Act {
     v1::Act {
         id: number.to_string(),
@@ -175,7 +174,8 @@ pub fn act(number: u64, act: Act) -> v1::Act {
     }
 }
 
-/// `None` for a deed that has a field of the act to itself.
+/// Converts the change that an approval request makes. Returns `None` for changes that have their own field in
+/// `v1::Act`.
 fn deed(deed: Deed) -> Option<v1::deed::Deed> {
     Some(match deed {
         Deed::SetOffice(_) | Deed::Rescue { .. } => return None,
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_token_names_nobody_who_is_not_shown() {
+    fn page_token_does_not_reveal_hidden_user() {
         let shown = account("https://id.example", "ann");
         let last = Some(shown.person);
         assert_eq!(token_after(last, &[shown]), "07".repeat(16));
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn operators_alone_find_the_account_of_the_directory() {
+    fn directory_account_is_listed_only_for_operators() {
         let people = [account("hansard", "directory by LDAP"), account("https://id.example", "directory by LDAP")];
         assert_eq!(listed(&people, true, 0).len(), 2);
         assert_eq!(listed(&people, false, 0), [person(&people[1], 0)]);

@@ -1,6 +1,8 @@
-//! Converts room commands between routers and nodes. From [`ENCODED_ACTIONS`] on, both ends use domain's encoded
-//! actions. The older form has a field for each part of an action, and covers only the actions of the first feature
-//! level; it can be removed once no release that speaks it can be linked any more.
+//! Converts room commands between routers and nodes.
+//!
+//! From link version [`ENCODED_ACTIONS`] on, both ends use the domain crate's action encoding. The legacy form has a
+//! field for each part of an action, and covers only the actions of the first feature level. It can be removed once no
+//! release that needs it can open a link.
 
 use bytes::Bytes;
 use hansard_domain::{Action, Kind, PersonId, RequestId, Role, RoomId, command::MARK_READ, level::FIRST};
@@ -8,22 +10,23 @@ use hansard_domain::{Action, Kind, PersonId, RequestId, Role, RoomId, command::M
 use super::{ConvertError, bytes, id_of_bytes, optional_id_of_bytes, role_of_number, visibility_of_number};
 use crate::cluster::v1::Propose;
 
-/// The version of the link's messages that brought [`Propose::encoded_action`].
+/// The link protocol version that introduced [`Propose::encoded_action`].
 pub const ENCODED_ACTIONS: u32 = 3;
 
-/// A command for a room, whatever its action.
+/// Builds a proposal with an encoded action, which supports every room action.
 pub fn propose_encoded(request: RequestId, action: &Action, content: Bytes) -> Propose {
     Propose { request_id: bytes(request), content, encoded_action: action.encode().into(), ..Propose::default() }
 }
 
-/// The same command for who does not know encoded actions; `None` if it cannot be said to them.
+/// Converts a proposal to the legacy form, for peers that do not support encoded actions. Returns `None` if that form
+/// cannot express the action.
 pub fn spelled_out(wanted: &Propose) -> Option<Propose> {
     let action = action_of(wanted).ok()?;
     let request = RequestId::from_slice(&wanted.request_id).ok()?;
     propose(request, &action, wanted.content.clone())
 }
 
-/// What an action has beside its room; what it does not have is empty.
+/// An action's fields in the legacy form, except the room. Unused fields are `None` or 0.
 struct Fields {
     person: Option<PersonId>,
     target_seq: u64,
@@ -31,7 +34,7 @@ struct Fields {
     visibility: u32,
 }
 
-/// `None` for actions that have messages of their own: claims and refusals.
+/// Returns `None` for claims and refusals, which have their own message types.
 fn fields(action: &Action) -> Option<Fields> {
     let (role, visibility) = match *action {
         Action::Claim { .. } | Action::ClaimSlot { .. } | Action::Refused { .. } => return None,
@@ -47,8 +50,8 @@ fn fields(action: &Action) -> Option<Fields> {
     Some(Fields { person: action.person(), target_seq, role: role.into(), visibility: visibility.into() })
 }
 
-/// The form before [`ENCODED_ACTIONS`]; `None` for actions that have messages of their own (claims and refusals), and
-/// for those of later feature levels.
+/// Builds a proposal in the legacy form. Returns `None` for claims and refusals, which have their own message types,
+/// and for actions of later feature levels.
 pub fn propose(request: RequestId, action: &Action, content: Bytes) -> Option<Propose> {
     if action.level() > FIRST {
         return None;
@@ -67,7 +70,7 @@ pub fn propose(request: RequestId, action: &Action, content: Bytes) -> Option<Pr
     })
 }
 
-/// The action that a router asks for, in either form. Fields that it does not have must be empty.
+/// Decodes the action of a proposal in either form. Fields that the action does not use must be empty.
 pub fn action_of(propose: &Propose) -> Result<Action, ConvertError> {
     if !propose.encoded_action.is_empty() {
         let action = Action::decode(&propose.encoded_action);
@@ -112,7 +115,7 @@ fn read(propose: &Propose) -> Result<Action, ConvertError> {
             peer: optional_id_of_bytes("person", &propose.person)?,
         },
         Some(Kind::Message) => Action::SendMessage { room },
-        // Sessions say all that they send in this form, to nodes that know the action.
+        // Sessions propose all sends in the legacy form, including replies if the node supports that action.
         Some(Kind::Reply) => Action::Reply { room, target },
         Some(Kind::Edit) => Action::EditMessage { room, target },
         Some(Kind::Redaction) => Action::RedactMessage { room, target },
@@ -144,7 +147,7 @@ mod tests {
 
     const ROOM: RoomId = RoomId::from_bytes([1; 16]);
 
-    /// Those that are done in rooms.
+    /// Returns an example of each room action.
     fn actions() -> impl Iterator<Item = Action> {
         let person = Some(PersonId::from_bytes([2; 16]));
         let direct = Action::CreateRoom { room: ROOM, visibility: Visibility::Direct, peer: person };
@@ -152,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn actions_come_back_in_both_forms() {
+    fn action_round_trips_in_encoded_and_legacy_form() {
         for action in actions() {
             let content = Bytes::from_static(b"\x01\x01x");
             let encoded = propose_encoded(RequestId::default(), &action, content.clone());
@@ -174,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_of_other_actions_are_refused() {
+    fn fields_unused_by_the_action_are_rejected() {
         let wire = propose(RequestId::default(), &Action::SendMessage { room: ROOM }, Bytes::new()).unwrap();
         let refused = |wire: Propose| action_of(&wire).unwrap_err().field;
         assert_eq!(refused(Propose { target_seq: 1, ..wire.clone() }), "target_seq");
@@ -189,7 +192,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_read_or_refused(bytes: Vec<u8>, action in 0_u32..300, room: [u8; 16], target_seq: u64) {
+        fn decoding_arbitrary_proposals_never_panics(bytes: Vec<u8>, action in 0_u32..300, room: [u8; 16], target_seq: u64) {
             if let Ok(wire) = Propose::decode(bytes.as_slice()) {
                 let _ = action_of(&wire);
             }

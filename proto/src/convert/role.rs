@@ -25,22 +25,22 @@ impl From<Visibility> for v1::Visibility {
     }
 }
 
-/// A role that a client wrote; `None` if it was not said.
+/// Converts a role that a client sent. Returns `None` if it is unspecified.
 pub fn role_of(field: &'static str, number: i32) -> Result<Option<Role>, ConvertError> {
     optional(field, number, Role::from_number, "a role")
 }
 
-/// A visibility that a client wrote; `None` if it was not said.
+/// Converts a visibility that a client sent. Returns `None` if it is unspecified.
 pub fn visibility_of(field: &'static str, number: i32) -> Result<Option<Visibility>, ConvertError> {
     optional(field, number, Visibility::from_number, "a visibility")
 }
 
-/// A role that a node or router wrote; `None` if it was not said.
+/// Converts a role that a node or router sent. Returns `None` if it is unspecified.
 pub fn role_of_number(field: &'static str, number: u32) -> Result<Option<Role>, ConvertError> {
     optional(field, number, Role::from_number, "a role")
 }
 
-/// A visibility that a node or router wrote; `None` if it was not said.
+/// Converts a visibility that a node or router sent. Returns `None` if it is unspecified.
 pub fn visibility_of_number(field: &'static str, number: u32) -> Result<Option<Visibility>, ConvertError> {
     optional(field, number, Visibility::from_number, "a visibility")
 }
@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_the_same_everywhere() {
+    fn role_and_visibility_numbers_match_wire_enums() {
         for role in Role::ALL.iter().copied() {
             let wire = v1::Role::from(role) as i32;
             assert_eq!(wire, i32::from(role.number()));
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_numbers_are_refused() {
+    fn unknown_role_numbers_are_rejected() {
         assert_eq!(role_of("role", 0), Ok(None));
         for number in [-1, 4, 257, i32::MAX] {
             assert!(role_of("role", number).is_err(), "{number}");

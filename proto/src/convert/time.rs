@@ -1,4 +1,4 @@
-//! Times: timestamps for clients, microseconds UTC everywhere else.
+//! Converts times, which are timestamps for clients and microseconds UTC everywhere else.
 
 use std::ops::RangeInclusive;
 use std::time::Duration;
@@ -7,15 +7,15 @@ use super::ConvertError;
 
 const MICROS: i64 = 1_000_000;
 
-/// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
+/// The range of seconds that a timestamp and its JSON form can represent: the years 1 to 9999.
 pub const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
 
-/// Like [`timestamp`], for a time that a client has given: it is kept within [`SECONDS`].
+/// Like [`timestamp`], but clamps to [`SECONDS`]. Use it for times that come from a client.
 pub fn clamped_timestamp(time_us: i64) -> prost_types::Timestamp {
     timestamp(time_us.clamp(SECONDS.start() * MICROS, SECONDS.end() * MICROS))
 }
 
-/// Microseconds since 1970 as a timestamp.
+/// Converts microseconds since 1970 into a timestamp.
 pub fn timestamp(time_us: i64) -> prost_types::Timestamp {
     let micros = time_us.rem_euclid(MICROS);
     prost_types::Timestamp {
@@ -24,17 +24,17 @@ pub fn timestamp(time_us: i64) -> prost_types::Timestamp {
     }
 }
 
-/// A timestamp from seconds UTC, clamped to the valid range because tokens and clients may send any value.
+/// Converts seconds UTC into a timestamp, clamped to the valid range because tokens and clients may send any value.
 pub fn timestamp_s(seconds: i64) -> prost_types::Timestamp {
     prost_types::Timestamp { seconds: seconds.clamp(*SECONDS.start(), *SECONDS.end()), nanos: 0 }
 }
 
-/// Like [`clamped_timestamp`], where 0 means that there is no such time.
+/// Like [`clamped_timestamp`], but returns `None` for 0.
 pub fn optional_timestamp(time_us: i64) -> Option<prost_types::Timestamp> {
     (time_us != 0).then(|| clamped_timestamp(time_us))
 }
 
-/// A timestamp as microseconds since 1970, rounded down.
+/// Converts a timestamp into microseconds since 1970, rounded down.
 pub fn micros(field: &'static str, time: &prost_types::Timestamp) -> Result<i64, ConvertError> {
     if !(0..1_000_000_000).contains(&time.nanos) {
         return Err(ConvertError::new(field, "nanos must be 0 to 999,999,999"));
@@ -44,7 +44,7 @@ pub fn micros(field: &'static str, time: &prost_types::Timestamp) -> Result<i64,
     sum.ok_or_else(|| ConvertError::new(field, "the time is out of range"))
 }
 
-/// A duration as a message; longer than 10,000 years is cut.
+/// Converts a duration into its protobuf form, capped at 10,000 years.
 pub fn duration(duration: Duration) -> prost_types::Duration {
     const LONGEST: u64 = 315_576_000_000;
     prost_types::Duration {
@@ -61,12 +61,12 @@ mod tests {
 
     proptest! {
         #[test]
-        fn times_come_back(us: i64) {
+        fn micros_round_trip_through_timestamp(us: i64) {
             prop_assert_eq!(micros("time", &timestamp(us)), Ok(us));
         }
 
         #[test]
-        fn any_timestamp_is_read_or_refused(seconds: i64, nanos: i32) {
+        fn converting_arbitrary_timestamps_never_panics(seconds: i64, nanos: i32) {
             let _ = micros("time", &prost_types::Timestamp { seconds, nanos });
         }
     }
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn durations_are_kept() {
+    fn duration_splits_into_seconds_and_nanos() {
         let message = duration(Duration::from_millis(1_500));
         assert_eq!((message.seconds, message.nanos), (1, 500_000_000));
     }

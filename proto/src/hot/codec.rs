@@ -9,7 +9,7 @@ use tonic::Status;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic_prost::ProstEncoder;
 
-/// Passes bytes through.
+/// A codec that passes raw bytes through in both directions.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct BytesCodec;
 
@@ -28,7 +28,7 @@ impl Codec for BytesCodec {
     }
 }
 
-/// Takes messages in as bytes, and sends those of type `T` as the generated code does.
+/// A codec that receives raw bytes, and sends messages of type `T` with prost's encoder.
 #[derive(Debug, Clone, Copy)]
 pub struct BytesIn<T>(PhantomData<T>);
 

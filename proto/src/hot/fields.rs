@@ -1,10 +1,10 @@
-//! Reads and writes protobuf fields in their usual order and form.
+//! Reads and writes protobuf fields, assuming the field order and encoding that the generated code uses.
 
-/// Wire types.
+/// Protobuf wire types.
 const VARINT: u32 = 0;
 const LEN: u32 = 2;
 
-/// Digits' values; 0xff: no lower-case hexadecimal digit.
+/// Maps a byte to its value as a lower-case hexadecimal digit, or to 0xff if it is not such a digit.
 const VALUES: [u8; 256] = {
     let mut values = [0xff; 256];
     let mut value = 0;
@@ -17,7 +17,7 @@ const VALUES: [u8; 256] = {
 
 const DIGITS: &[u8; 16] = b"0123456789abcdef";
 
-/// Takes a field of bytes with this number from the front.
+/// Consumes the length-delimited field `number` from the front of `from`, and returns its bytes.
 #[inline]
 pub(super) fn take<'a>(from: &mut &'a [u8], number: u32) -> Option<&'a [u8]> {
     if *from.first()? != tag(number, LEN) {
@@ -30,19 +30,19 @@ pub(super) fn take<'a>(from: &mut &'a [u8], number: u32) -> Option<&'a [u8]> {
     Some(bytes)
 }
 
-/// The same for a field that may be missing; then it is empty.
+/// Like [`take`], but returns an empty slice if the field is absent.
 #[inline]
 pub(super) fn take_if_there<'a>(from: &mut &'a [u8], number: u32) -> Option<&'a [u8]> {
     if from.first().copied() == Some(tag(number, LEN)) { take(from, number) } else { Some(&[]) }
 }
 
-/// Takes an id that is written as it is.
+/// Consumes a field that holds an id as 16 raw bytes.
 #[inline]
 pub(super) fn take_id(from: &mut &[u8], number: u32) -> Option<[u8; 16]> {
     take(from, number)?.try_into().ok()
 }
 
-/// Takes a number with this field number from the front; 0 if it is not there.
+/// Consumes the varint field `number` from the front of `from`. Returns 0 if the field is absent.
 #[inline]
 pub(super) fn take_number(from: &mut &[u8], number: u32) -> Option<u64> {
     if from.first().copied() != Some(tag(number, VARINT)) {
@@ -60,7 +60,7 @@ fn take_varint(from: &mut &[u8]) -> Option<u64> {
     for (at, &byte) in from.iter().take(10).enumerate() {
         value |= u64::from(byte & 0x7f) << (7 * at);
         if byte < 0x80 {
-            // The tenth byte has one bit left.
+            // The tenth byte may hold only the 64th bit.
             let fits = at < 9 || byte <= 1;
             *from = &from[at + 1..];
             return fits.then_some(value);
@@ -69,7 +69,7 @@ fn take_varint(from: &mut &[u8]) -> Option<u64> {
     None
 }
 
-/// An id that is written in 32 lower-case hexadecimal digits.
+/// Parses an id from 32 lower-case hexadecimal digits.
 #[inline]
 pub(super) fn id_of_digits(digits: &[u8]) -> Option<[u8; 16]> {
     let digits = <&[u8; 32]>::try_from(digits).ok()?;
@@ -82,13 +82,13 @@ pub(super) fn id_of_digits(digits: &[u8]) -> Option<[u8; 16]> {
     (bad < 16).then_some(id)
 }
 
-/// Fields that are written byte by byte, on their way into a buffer that would ask for room for each byte.
+/// A stack buffer for small fields. Writing them straight to the output would check its capacity for every byte.
 pub(super) struct Short {
     bytes: [u8; SHORT],
     len: usize,
 }
 
-/// As much as the fields of a frame take, but for texts.
+/// Enough bytes for all fields of a frame except its variable-length texts.
 const SHORT: usize = 192;
 
 impl Short {
@@ -97,14 +97,14 @@ impl Short {
         Short { bytes: [0; SHORT], len: 0 }
     }
 
-    /// What was written since the last call.
+    /// Returns the bytes written since the last call, and resets the buffer.
     #[inline]
     pub(super) fn take(&mut self) -> &[u8] {
         let len = std::mem::take(&mut self.len);
         &self.bytes[..len]
     }
 
-    /// A field that holds an id in digits.
+    /// Writes a field that holds an id as hexadecimal digits.
     #[inline]
     pub(super) fn digits(&mut self, number: u32, id: &[u8; 16]) {
         let mut digits = [0; 32];
@@ -115,21 +115,21 @@ impl Short {
         self.array(&digits);
     }
 
-    /// A field that holds an id as it is.
+    /// Writes a field that holds an id as raw bytes.
     #[inline]
     pub(super) fn id(&mut self, number: u32, id: &[u8; 16]) {
         self.head(number, id.len());
         self.array(id);
     }
 
-    /// The head of a field whose bytes follow.
+    /// Writes the tag and length of a length-delimited field. The caller writes its bytes.
     #[inline]
     pub(super) fn head(&mut self, number: u32, len: usize) {
         self.byte(tag(number, LEN));
         self.varint(len as u64);
     }
 
-    /// The head of a field of bytes that follow; nothing where there are none.
+    /// Like [`Self::head`], but writes nothing for an empty field.
     #[inline]
     pub(super) fn text_head(&mut self, number: u32, len: usize) {
         if len > 0 {
@@ -137,7 +137,7 @@ impl Short {
         }
     }
 
-    /// A field that is a number; left out when it is 0.
+    /// Writes a varint field, or nothing if the value is 0.
     #[inline]
     pub(super) fn number(&mut self, number: u32, value: u64) {
         if value != 0 {
@@ -168,19 +168,19 @@ impl Short {
     }
 }
 
-/// How long a field of so many bytes is, its head included; 0 for an empty one.
+/// Returns the encoded size of a length-delimited field, including its tag and length, or 0 if it is empty.
 #[inline]
 pub(super) fn bytes_len(bytes: usize) -> usize {
     if bytes == 0 { 0 } else { len_len(bytes) }
 }
 
-/// How long a field of so many bytes is, its head included, also when it is empty.
+/// Returns the encoded size of a length-delimited field, including its tag and length, even if it is empty.
 #[inline]
 pub(super) fn len_len(bytes: usize) -> usize {
     1 + varint_len(bytes as u64) + bytes
 }
 
-/// How long a field that is a number is; 0 when it is left out.
+/// Returns the encoded size of a varint field, or 0 if the value is 0.
 #[inline]
 pub(super) fn number_len(value: u64) -> usize {
     if value == 0 { 0 } else { 1 + varint_len(value) }
@@ -193,7 +193,7 @@ fn varint_len(value: u64) -> usize {
 }
 
 const fn tag(number: u32, wire_type: u32) -> u8 {
-    assert!(number < 16, "a tag of one byte");
+    assert!(number < 16, "the tag must fit in one byte");
     (number << 3 | wire_type) as u8
 }
 
@@ -205,7 +205,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn numbers_come_back(value: u64) {
+        fn varint_field_round_trips(value: u64) {
             let mut short = Short::new();
             short.number(3, value);
             let mut rest = short.take();
@@ -215,7 +215,7 @@ mod tests {
         }
 
         #[test]
-        fn ids_come_back_and_nothing_else_is_one(id: [u8; 16], digits in "[0-9a-fA-Fg-]{31,33}") {
+        fn only_32_lowercase_hex_digits_parse_as_id(id: [u8; 16], digits in "[0-9a-fA-Fg-]{31,33}") {
             let mut short = Short::new();
             short.digits(1, &id);
             prop_assert_eq!(id_of_digits(&short.take()[2..]), Some(id));
@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_of_more_than_64_bits_are_none() {
+    fn varint_over_64_bits_is_rejected() {
         let mut bytes = [0xff; 11];
         bytes[0] = tag(1, VARINT);
         bytes[10] = 2;

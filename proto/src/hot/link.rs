@@ -5,42 +5,38 @@ use hansard_domain::{Kind, PersonId, RequestId, RoomId, ShardId};
 
 use super::fields::{Short, bytes_len, len_len, number_len, take, take_id, take_if_there, take_number};
 
-/// Numbers of `LinkRequest.calls` and `NodeCall.propose`.
+/// The field numbers of `LinkRequest.calls` and `NodeCall.propose`.
 const CALLS: u32 = 2;
 const PROPOSE: u32 = 10;
 
-/// A `NodeCall` that proposes.
+/// A `NodeCall` that carries a proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ProposeCall<'a> {
-    /// The call's id.
     pub id: u64,
-    /// The shard.
     pub shard: ShardId,
     /// The shard's placement epoch.
     pub epoch: u64,
-    /// For whom.
+    /// The user on whose behalf the router proposes.
     pub person: PersonId,
-    /// The person's epoch.
+    /// The user's revocation epoch.
     pub person_epoch: u64,
-    /// The person's token has the role "operator".
+    /// Whether the user's token has the role "operator".
     pub operator: bool,
     /// W3C trace context; may be empty.
     pub traceparent: &'a str,
-    /// How long the router still waits, milliseconds.
+    /// The time left until the router gives up on the call, in milliseconds.
     pub deadline_ms: u32,
-    /// The room.
     pub room: RoomId,
-    /// The request.
     pub request: RequestId,
-    /// domain's action number: one that has neither a person nor a role nor a visibility.
+    /// The domain crate's action number. The action must not have a user, role or visibility.
     pub action: u16,
-    /// The seq that the action is about, or 0.
+    /// The seq that the action refers to, or 0.
     pub target_seq: u64,
-    /// The content in domain's content format.
+    /// The content, in the domain crate's encoding.
     pub content: &'a [u8],
 }
 
-/// Adds a proposal to the bytes of a `LinkRequest`.
+/// Appends a proposal to an encoded `LinkRequest`.
 pub fn put_call(out: &mut impl BufMut, call: &ProposeCall<'_>) {
     let principal = 18 + number_len(call.person_epoch) + number_len(call.operator.into());
     let propose =
@@ -77,8 +73,8 @@ pub fn put_call(out: &mut impl BufMut, call: &ProposeCall<'_>) {
     out.put_slice(call.content);
 }
 
-/// Takes the proposal of a message, as [`put_call`] writes it, from the front of a `LinkRequest`'s bytes. Whatever else is there, or has
-/// another form, is left where it is.
+/// Consumes a proposal to send a message, as [`put_call`] writes it, from the front of an encoded `LinkRequest`.
+/// Returns `None` and consumes nothing if the next call is of another kind or is encoded differently.
 pub fn take_message<'a>(request: &mut &'a [u8]) -> Option<ProposeCall<'a>> {
     let mut rest = *request;
     let mut call = take(&mut rest, CALLS)?;
@@ -126,7 +122,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn calls_are_written_as_the_generated_code_does(
+        fn put_call_matches_generated_encoder(
             ids: [[u8; 16]; 4], id: u64, epochs: [u64; 2], operator: bool, traceparent in "[a-f0-9-]{0,60}",
             deadline_ms: u32, mark: Option<u64>, content: Vec<u8>,
         ) {
@@ -156,7 +152,7 @@ mod tests {
         }
 
         #[test]
-        fn messages_are_read_as_the_generated_code_does(
+        fn take_message_matches_generated_decoder(
             ids: [[u8; 16]; 4], id: u64, epochs: [u64; 2], operator: bool, traceparent in "[a-f0-9-]{0,60}", deadline_ms: u32,
             content in prop::collection::vec(any::<u8>(), 0..20), at: prop::sample::Index, byte: u8, cut in 0_usize..3,
         ) {
@@ -174,7 +170,7 @@ mod tests {
             prop_assert_eq!(rest, &bytes[first..]);
             prop_assert_eq!(take_message(&mut rest), Some(call));
             prop_assert!(rest.is_empty() && take_message(&mut rest).is_none());
-            // Damaged in one place: refused, or read the same.
+            // After one byte is corrupted, the call is either rejected or decoded as the generated code decodes it.
             bytes.truncate(first - cut);
             let at = at.index(bytes.len());
             bytes[at] = byte;

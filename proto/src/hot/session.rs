@@ -6,35 +6,32 @@ use prost_types::Timestamp;
 use super::fields::{Short, bytes_len, id_of_digits, len_len, number_len, take, take_number};
 use crate::convert::timestamp;
 
-/// Frames' numbers.
+/// The field numbers of `ConnectRequest.send` and `ConnectResponse.ack`.
 const SEND: u32 = 2;
 const ACK: u32 = 2;
 
-/// A `ConnectRequest` that is a send.
+/// A `ConnectRequest` that carries a `Send`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SendFrame<'a> {
-    /// The identity of the intent.
     pub request: RequestId,
-    /// The room.
     pub room: RoomId,
-    /// What is said.
     pub text: &'a str,
 }
 
-/// A `ConnectResponse` that is an ack.
+/// A `ConnectResponse` that carries an `Ack`.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct AckFrame<'a> {
     /// The request that was committed.
     pub request: RequestId,
-    /// Its room's id.
+    /// The room id, as hexadecimal digits.
     pub room: &'a str,
-    /// The entry's seq.
+    /// The committed entry's seq.
     pub seq: u64,
-    /// The entry's time.
+    /// The committed entry's time.
     pub time: Timestamp,
 }
 
-/// Writes a send, whatever the room is said to be.
+/// Encodes a send frame. `room` is not validated.
 pub fn send(request: &[u8; 16], room: &str, text: &str) -> Vec<u8> {
     let body = 34 + bytes_len(room.len()) + bytes_len(text.len());
     let mut out = Vec::with_capacity(len_len(body));
@@ -50,7 +47,7 @@ pub fn send(request: &[u8; 16], room: &str, text: &str) -> Vec<u8> {
     out
 }
 
-/// Reads a send whose ids are in their canonical form.
+/// Decodes a send frame. Returns `None` unless its encoding and ids are canonical.
 pub fn read_send(frame: &[u8]) -> Option<SendFrame<'_>> {
     let mut rest = frame;
     let mut send = take(&mut rest, SEND)?;
@@ -65,7 +62,7 @@ pub fn read_send(frame: &[u8]) -> Option<SendFrame<'_>> {
     })
 }
 
-/// Writes an ack.
+/// Encodes an ack frame.
 pub fn ack(request: RequestId, room: RoomId, seq: u64, time_us: i64) -> Vec<u8> {
     let time = timestamp(time_us);
     let (seconds, nanos) = (time.seconds.cast_unsigned(), i64::from(time.nanos).cast_unsigned());
@@ -82,7 +79,7 @@ pub fn ack(request: RequestId, room: RoomId, seq: u64, time_us: i64) -> Vec<u8> 
     short.take().to_vec()
 }
 
-/// Reads an ack whose ids are in their canonical form.
+/// Decodes an ack frame. Returns `None` unless its encoding and ids are canonical.
 pub fn read_ack(frame: &[u8]) -> Option<AckFrame<'_>> {
     let mut rest = frame;
     let mut ack = take(&mut rest, ACK)?;
@@ -117,20 +114,20 @@ mod tests {
 
     proptest! {
         #[test]
-        fn sends_are_read_as_the_generated_code_writes_them(request: [u8; 16], room: [u8; 16], text in "\\PC{1,80}") {
+        fn read_send_decodes_generated_encoding(request: [u8; 16], room: [u8; 16], text in "\\PC{1,80}") {
             let (request, room) = (RequestId::from_bytes(request), RoomId::from_bytes(room));
             let frame = send(request.to_string(), room.to_string(), text.clone());
             prop_assert_eq!(read_send(&frame), Some(SendFrame { request, room, text: &text }));
         }
 
         #[test]
-        fn sends_are_written_as_the_generated_code_does(request: [u8; 16], room in "\\PC{0,200}", text in "\\PC{0,200}") {
+        fn send_matches_generated_encoder(request: [u8; 16], room in "\\PC{0,200}", text in "\\PC{0,200}") {
             let frame = super::send(&request, &room, &text);
             prop_assert_eq!(frame, send(RequestId::from_bytes(request).to_string(), room, text));
         }
 
         #[test]
-        fn acks_are_written_as_the_generated_code_does(request: [u8; 16], room: [u8; 16], seq: u64, time_us: i64) {
+        fn ack_matches_generated_encoder(request: [u8; 16], room: [u8; 16], seq: u64, time_us: i64) {
             let (request, room) = (RequestId::from_bytes(request), RoomId::from_bytes(room));
             let time = timestamp(time_us);
             let (request_id, time_of) = (request.to_string(), Some(time));
@@ -142,7 +139,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_read_here_is_read_the_same_by_the_generated_code(
+        fn corrupted_frames_decode_like_generated_code_or_are_rejected(
             request: [u8; 16], text in "\\PC{0,20}", at: prop::sample::Index, byte: u8, cut: prop::sample::Index,
         ) {
             let request = RequestId::from_bytes(request).to_string();
@@ -169,11 +166,11 @@ mod tests {
     }
 
     #[test]
-    fn other_forms_are_left_to_the_generated_code() {
+    fn non_canonical_frames_fall_back_to_generated_code() {
         let id = "0a".repeat(16);
         let plain = send(id.clone(), id.clone(), "x".into());
         assert!(read_send(&plain).is_some());
-        assert!(read_send(&[plain.clone(), plain].concat()).is_none(), "the last one counts");
+        assert!(read_send(&[plain.clone(), plain].concat()).is_none(), "in protobuf, the last occurrence of a field wins");
         assert!(read_send(&send(id.to_uppercase(), id.clone(), "x".into())).is_none());
         assert!(read_send(&send(id.clone(), id, String::new())).is_none());
         let ping = ConnectRequest { frame: Some(connect_request::Frame::Ping(Ping { nonce: 1 })) };
