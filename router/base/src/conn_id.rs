@@ -1,10 +1,9 @@
 //! The identity of one link to a node.
 
-/// Names a connection; a node that is linked anew has another one.
+/// Identifies one connection to a node. Reconnecting to the same node gives a new id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ConnId {
-    /// The node.
     pub node: u64,
-    /// Counts the links of this router.
+    /// A counter of the links that this router has opened.
     pub generation: u64,
 }

@@ -7,22 +7,22 @@ pub use hansard_proto::convert::{SECONDS, clamped_timestamp as timestamp, durati
 use hansard_proto::v1;
 use prost_types::Duration;
 
-/// A duration from milliseconds.
+/// Converts milliseconds to a protobuf duration.
 pub fn milliseconds(milliseconds: u32) -> Duration {
     Duration { seconds: i64::from(milliseconds / 1_000), nanos: (milliseconds % 1_000 * 1_000_000) as i32 }
 }
 
-/// A room's id from the wire.
+/// Parses a room id from its wire bytes.
 pub fn room(bytes: &Bytes) -> Option<RoomId> {
     RoomId::from_slice(bytes).ok()
 }
 
-/// A person's id from the wire.
+/// Parses a user id from its wire bytes.
 pub fn person(bytes: &Bytes) -> Option<PersonId> {
     PersonId::from_slice(bytes).ok()
 }
 
-/// A person's id as clients see it; empty for the system.
+/// Formats a user id for clients. The system user gives an empty string.
 pub fn person_text(bytes: &Bytes) -> String {
     match person(bytes) {
         Some(person) if person != PersonId::SYSTEM => person.to_string(),
@@ -30,12 +30,13 @@ pub fn person_text(bytes: &Bytes) -> String {
     }
 }
 
-/// A room's id as clients see it.
+/// Formats a room id for clients.
 pub fn room_text(bytes: &Bytes) -> String {
     room(bytes).map(|room| room.to_string()).unwrap_or_default()
 }
 
-/// An entry as clients see it. One that cannot be read (a fault of the node's) keeps its place and says nothing.
+/// Converts an entry to a client event. An entry that cannot be decoded (a bug in the node) becomes an empty event, so
+/// that its seq is not missing.
 pub fn event(room: RoomId, entry: &edge::Entry) -> v1::Event {
     hansard_proto::convert::event_from_wire(room, entry).unwrap_or_else(|error| {
         tracing::error!(%error, seq = entry.seq, "failed to decode an entry from a node");
@@ -48,7 +49,6 @@ pub fn event(room: RoomId, entry: &edge::Entry) -> v1::Event {
     })
 }
 
-/// A gap as clients see it.
 pub fn gap(room: &str, gap: &edge::SeqGap) -> v1::Gap {
     v1::Gap {
         room: room.to_owned(),
@@ -58,13 +58,11 @@ pub fn gap(room: &str, gap: &edge::SeqGap) -> v1::Gap {
     }
 }
 
-/// The reactions to a message as clients see them.
 pub fn reactions(of: edge::MessageReactions) -> v1::MessageReactions {
     let shown = |edge::ReactionCount { reaction, people, own }| v1::ReactionCount { reaction, people, own };
     v1::MessageReactions { seq: of.seq, counts: of.counts.into_iter().map(shown).collect() }
 }
 
-/// A thread as clients see it.
 pub fn thread(of: edge::ThreadView) -> v1::Thread {
     v1::Thread {
         seq: of.seq,
@@ -76,7 +74,6 @@ pub fn thread(of: edge::ThreadView) -> v1::Thread {
     }
 }
 
-/// A room as clients see it.
 pub fn room_view(view: &edge::RoomView) -> v1::Room {
     v1::Room {
         id: room_text(&view.room),
@@ -102,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_time_has_a_json_form() {
+    fn extreme_timestamps_can_be_encoded_as_json() {
         for seconds in [i64::MIN, -1, 0, 1_900_000_000, i64::MAX] {
             let presence = v1::Presence { answer_at: Some(timestamp_s(seconds)), ..v1::Presence::default() };
             assert!(hansard_proto::json::encode(&presence).is_ok(), "{seconds}");

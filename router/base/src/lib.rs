@@ -1,4 +1,5 @@
-//! What all parts of a router stand on: settings, limits, metrics, the directory of the cluster, and calls to nodes.
+//! The foundation shared by all parts of a router: settings, limits, metrics, the cluster directory, and calls to
+//! nodes.
 
 pub mod config;
 pub mod conn_id;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
 /// How often a client should ping.
 pub const PING_INTERVAL: Duration = Duration::from_secs(20);
-/// Silence after which a session is dead.
+/// A session is closed after receiving nothing for this long.
 pub const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// A client that reads nothing for this long is disconnected.
 pub const STALLED_TIMEOUT: Duration = Duration::from_secs(30);
@@ -20,9 +20,10 @@ pub const BACKLOG_TIMEOUT: Duration = Duration::from_secs(90);
 /// It exceeds what follows can queue (a full queue, [`MAX_PAGES`] pages and one batch of live entries), unless JSON
 /// escapes much of it.
 pub const BACKLOG_BYTES: usize = 3 << 20;
-/// Longest agent string in a hello, bytes.
+/// The maximum length of the agent string in a hello, in bytes.
 pub const MAX_AGENT_BYTES: usize = 128;
-/// Bytes in a token. Hansard's tokens are below 1 KiB, and those of large identity providers below 8 KiB.
+/// The maximum size of a token, in bytes. Hansard's tokens are below 1 KiB, and those of large identity providers below
+/// 8 KiB.
 pub const MAX_TOKEN_BYTES: usize = 16 << 10;
 
 /// Sends and read marks in flight per session.
@@ -50,13 +51,15 @@ pub const MAX_MALFORMED: u32 = 32;
 
 /// Frames queued for a client before its follows pause. They later catch up from storage.
 pub const OUTBOUND_FRAMES: usize = 256;
-/// The same limit in bytes.
+/// [`OUTBOUND_FRAMES`] as a limit in bytes.
 pub const OUTBOUND_BYTES: usize = 256 << 10;
 /// Frames queued for a client before the router stops reading from it.
 pub const OUTBOUND_HARD_FRAMES: usize = 4_096;
-/// The same bound in bytes. Beyond it no new call of the client starts; calls in flight may still exceed it.
+/// [`OUTBOUND_HARD_FRAMES`] as a limit in bytes. Above it, the client's new calls do not start, but calls in flight may
+/// still add to the queue.
 pub const OUTBOUND_HARD_BYTES: usize = 4 << 20;
-/// Bytes reserved for the answer to a list call, before JSON escaping. Only as many such calls run at once as fit.
+/// The bytes reserved for the response to a list call, before JSON escaping. List calls run concurrently only as far as
+/// their reservations fit.
 pub const CALL_RESERVE: usize = 1 << 20;
 /// Soft events (typing, presence, read marks) queued for a session. Any excess is dropped, and so is typing while the
 /// client is slow.
@@ -76,7 +79,7 @@ const JSON_ITEM_BYTES: usize = 1 << 10;
 
 /// Entries that a hub keeps for a room's followers.
 pub const RING_ENTRIES: usize = 512;
-/// The same limit in bytes.
+/// [`RING_ENTRIES`] as a limit in bytes.
 pub const RING_BYTES: usize = 1 << 20;
 /// The default byte budget shared by all rooms' rings.
 pub const RINGS_BYTES: usize = 256 << 20;
@@ -92,7 +95,8 @@ pub const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(2);
 pub const FILE_BYTES: u64 = 256 << 20;
 /// The default of [`Capacity::presence_followers`].
 pub const PRESENCE_FOLLOWERS: usize = 512;
-/// A room with more followers than this on one router is a crowd, where typing costs as much as many messages.
+/// A room with more followers than this on one router counts as a crowd. In a crowd, forwarding typing indicators costs
+/// as much as many messages.
 pub const CROWD_FOLLOWERS: usize = 512;
 /// Typing indicators forwarded to a crowd per [`TYPING_INTERVAL`]: enough to show that several users are typing.
 pub const CROWD_TYPISTS: usize = 4;
@@ -112,7 +116,7 @@ pub const PRESENCE_CHANGE_BYTES: u32 = 64 << 10;
 
 /// Items queued per link.
 pub const LINK_QUEUE: usize = 8_192;
-/// Unanswered calls per link, including those not sent yet.
+/// Pending calls per link, including those not sent yet.
 pub const LINK_CALLS: usize = 65_536;
 /// Calls in flight per node: seven eighths of the number at which the node stops reading from a router.
 pub const WINDOW_CALLS: usize = 7_168;
@@ -129,10 +133,10 @@ pub const BATCH_ITEMS: usize = 1_024;
 pub const BATCH_BYTES: usize = 1 << 20;
 /// How long the router retries one call.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a status request waits for meta's leader to confirm it. It outlasts an election, so only a cluster in
-/// trouble answers unconfirmed.
+/// How long a status request waits for confirmation by `meta`'s leader. It outlasts an election, so only an unhealthy
+/// cluster responds unconfirmed.
 pub const STATUS_CONFIRM: Duration = Duration::from_secs(3);
-/// How long each node then has to report its unconfirmed status.
+/// How long each node has to report its unconfirmed status after [`STATUS_CONFIRM`] has elapsed.
 pub const STATUS_KNOWN: Duration = Duration::from_secs(1);
 /// How long each node has to measure its shards. Counting a million rooms takes a second or two.
 pub const MEASURE: Duration = Duration::from_secs(20);
@@ -145,7 +149,8 @@ pub const LINK_PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duratio
 pub const DIRECTORY_STALE: Duration = Duration::from_secs(10);
 /// Age of the directory beyond which sessions are closed.
 pub const DIRECTORY_DEAD: Duration = Duration::from_secs(30);
-/// How long the directory keeps a state that no linked node confirms before it adopts theirs. It outlasts an election.
+/// How long the directory keeps a state that no linked node confirms, before it adopts the nodes' state. It outlasts an
+/// election.
 pub const DIRECTORY_DOUBT: Duration = Duration::from_secs(3);
 
 /// How long a cached credential is trusted, in seconds: far less than the time for which its revocation is announced.
@@ -154,7 +159,7 @@ pub const CREDENTIAL_TRUST_S: i64 = 600;
 pub const TOKEN_LEEWAY_S: i64 = 5;
 /// The clock skew tolerated in tokens that come directly from the provider at sign-in or sign-out, in seconds.
 ///
-/// It matches Microsoft's libraries. The attempt's nonce binds the token, not its times.
+/// It matches Microsoft's libraries. The token is bound to the sign-in attempt by a nonce, not by its timestamps.
 pub const SIGN_IN_LEEWAY_S: i64 = 300;
 /// How often key files are polled.
 pub const JWKS_FILE_INTERVAL: Duration = Duration::from_secs(2);
@@ -165,31 +170,31 @@ pub const JWKS_UNKNOWN_INTERVAL: Duration = Duration::from_secs(10);
 /// How long keys are trusted after they were last loaded, in microseconds: a day. A router that cannot reach the
 /// provider must not trust a leaked and withdrawn key for ever.
 pub const JWKS_TRUST_US: i64 = 86_400 * 1_000_000;
-/// Largest key set, bytes.
+/// The maximum size of a key set, in bytes.
 pub const JWKS_BYTES: usize = 256 << 10;
 
-/// Unreported refusals, as (user, reason) pairs. Further refusals are counted only in metrics.
+/// The maximum number of (user, reason) pairs with unreported refusals. Further refusals are counted only in metrics.
 pub const REFUSALS: usize = 4_096;
-/// Reports in one round.
+/// The maximum number of refusal reports sent in one round.
 pub const REFUSALS_ROUND: usize = 64;
-/// Time between rounds.
+/// The interval between rounds of refusal reports.
 pub const REFUSALS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Frames buffered for HTTP/2 per connection. Sized for a typical burst of acks.
 pub const GRPC_FRAMES: usize = 128;
-/// The same limit in bytes, which the last frame may exceed.
+/// [`GRPC_FRAMES`] as a limit in bytes, which the last frame may exceed.
 pub const GRPC_BYTES: usize = 64 << 10;
-/// Largest message that a client sends on a trunk, bytes.
+/// The maximum size of a message that a client sends on a trunk, in bytes.
 pub const TRUNK_MESSAGE_BYTES: usize = 1 << 20;
 /// Bytes of frames that may wait on one trunk for their sessions to read them.
 pub const TRUNK_INBOUND_BYTES: usize = 64 << 20;
 /// Bytes of unread frames per session on a trunk.
 pub const CHANNEL_INBOUND_BYTES: usize = 1 << 20;
-/// The same limit in frames. It exceeds the requests that a session may have in flight.
+/// [`CHANNEL_INBOUND_BYTES`] as a limit in frames. It exceeds the number of requests that a session may have in flight.
 pub const CHANNEL_INBOUND_FRAMES: usize = 512;
 /// The initial credit of a session on a trunk, in frames.
 pub const CHANNEL_CREDIT: u32 = 256;
-/// Largest HTTP header list, bytes.
+/// The maximum size of an HTTP header list, in bytes.
 pub const HEADER_BYTES: u32 = 32 << 10;
 /// The age at which a gRPC connection stops accepting streams; it closes once it has none.
 ///
@@ -226,8 +231,8 @@ pub const KEEP_ALIVE: Duration = Duration::from_secs(620);
 /// a reason.
 pub const ANSWER_STALLED: Duration = Duration::from_secs(60);
 
-/// How many frames a follow counts as, including one from a hello's cursor. A burst covers all that a session may
-/// follow.
+/// The rate limit cost of a follow, in frames. It also applies to each cursor in a hello. One burst covers the maximum
+/// number of follows of a session.
 pub const FOLLOW_COST: u32 = 10;
 
 /// The sizes of a router's per-user caches. When a cache is full, sign-in is slower, but no user is refused.

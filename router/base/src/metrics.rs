@@ -1,4 +1,4 @@
-//! The router's metrics. No person, room or token is ever a label.
+//! The router's metrics. Users, rooms and tokens are never used as labels.
 
 use std::time::Duration;
 
@@ -12,14 +12,13 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 
-/// Why something was refused: one of a fixed set of constants.
+/// A label for the reason of a refusal, from a fixed set of constants.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct ReasonLabel {
-    /// The reason.
     pub reason: String,
 }
 
-/// What carries a session.
+/// A label for a session's transport.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct Carrier {
     /// `grpc`, `websocket_json`, `websocket_proto` or `trunk`.
@@ -30,12 +29,10 @@ impl Carrier {
     /// A stream that carries many sessions.
     pub const TRUNK: Self = Self { transport: "trunk" };
 
-    /// Whether it is a trunk.
     pub fn is_trunk(&self) -> bool {
         *self == Self::TRUNK
     }
 
-    /// Whether it is WebSocket.
     pub fn is_websocket(&self) -> bool {
         self.transport.starts_with("websocket")
     }
@@ -44,72 +41,72 @@ impl Carrier {
 /// The router's metrics.
 #[derive(Debug)]
 pub struct Metrics {
-    /// Sessions that are open.
+    /// Open sessions.
     pub sessions: Family<Carrier, Gauge>,
     /// Frames from clients.
     pub frames_in: Family<Carrier, Counter>,
     /// Frames to clients.
     pub frames_out: Family<Carrier, Counter>,
-    /// Requests of authenticated people that this router refused.
+    /// Requests of authenticated users that this router refused.
     pub refusals: Family<ReasonLabel, Counter>,
-    /// Messages of accounts that write more than people type.
+    /// Messages from accounts that send faster than a human types.
     pub flood_messages: Counter,
-    /// Tokens that were not admitted.
+    /// Rejected tokens.
     pub rejected: Family<ReasonLabel, Counter>,
-    /// Tokens that were admitted.
+    /// Accepted tokens.
     pub admitted: Counter,
     /// Browser sign-ins that failed.
     pub(crate) sign_ins_refused: Family<ReasonLabel, Counter>,
-    /// The identity provider says that it is another issuer than the settings name.
+    /// 1 if the identity provider reports a different issuer from the configured one.
     pub issuer_wrong: Gauge,
     /// Seconds since the keys were last fetched from the provider.
     pub keys_age: Gauge<f64, std::sync::atomic::AtomicU64>,
-    /// Calls to the store of files that failed or took long.
+    /// File store calls that failed or were slow.
     pub file_store_troubles: Counter,
     /// Sessions that the router closed.
     pub ended: Family<ReasonLabel, Counter>,
     /// Calls to nodes that failed.
     pub(crate) upstream_failures: Family<ReasonLabel, Counter>,
-    /// Tries of calls beyond the first.
+    /// Retries of calls to nodes.
     pub(crate) upstream_retries: Counter,
-    /// Seconds until a node's answer.
+    /// The latency of calls to nodes, in seconds.
     pub(crate) upstream_seconds: Histogram,
     /// Open links to nodes.
     pub links: Gauge,
-    /// Links that broke or could not be made.
+    /// Links that broke or could not be opened.
     pub link_breaks: Counter,
-    /// Calls that wait for nodes.
+    /// Calls to nodes that are in flight.
     pub link_calls: Gauge,
     /// Rooms with a hub.
     pub hubs: Gauge,
     /// Bytes of recent entries that hubs keep.
     pub rings_bytes: Gauge,
-    /// Holes in feeds, each answered by a new subscription.
+    /// Holes detected in room feeds. Each causes a new subscription.
     pub feed_holes: Counter,
     /// Seconds since revocations were last confirmed as current.
     pub directory_age: Gauge<f64, std::sync::atomic::AtomicU64>,
     /// The revision of placement and revocations that this router has received.
     pub directory_revision: Gauge,
-    /// Fetches of keys that failed.
+    /// Failed JWKS fetches.
     pub jwks_failures: Counter,
-    /// Refusals that were not reported, since too many waited or no node took them.
+    /// Refusals that were not reported, because too many were pending or no node accepted the report.
     pub(crate) refusals_dropped: Counter,
-    /// Successful polls of the company's directory.
+    /// Successful LDAP syncs.
     pub ldap_looks: Counter,
-    /// Polls and sign-ins that failed with an error of the directory or the cluster.
+    /// LDAP syncs and sign-ins that failed with an error from the directory or the cluster.
     pub ldap_failures: Counter,
-    /// People in the directory at this router's last poll.
+    /// Users in the LDAP directory at this router's last sync.
     pub ldap_people: Gauge,
-    /// People who seem to have left it, and are too many to be locked out.
+    /// Users who are missing from the LDAP directory, but were not deactivated because there are too many.
     pub ldap_leavers_held: Gauge,
-    /// Bytes of files that people have uploaded.
+    /// File bytes uploaded by users.
     pub file_bytes_in: Counter,
-    /// Bytes of files that were sent to people.
+    /// File bytes downloaded by users.
     pub file_bytes_out: Counter,
 }
 
 impl Metrics {
-    /// Registers all.
+    /// Creates all metrics and registers them.
     pub fn new(registry: &Registry) -> Self {
         let metrics = Self {
             sessions: Family::default(),
@@ -189,18 +186,18 @@ impl Metrics {
         metrics
     }
 
-    /// Counts by a status's reason.
+    /// Increments the counter for the status's reason, or for its code if it has no reason.
     pub fn count(family: &Family<ReasonLabel, Counter>, status: &Status) {
         let reason = status::reason_of(status).unwrap_or_else(|| format!("{:?}", status::code_of(status)));
         family.get_or_create(&ReasonLabel { reason }).inc();
     }
 
-    /// Somebody could not sign in by a browser.
+    /// Counts a failed browser sign-in.
     pub fn sign_in_refused(&self, reason: &str) {
         self.sign_ins_refused.get_or_create(&ReasonLabel { reason: reason.to_owned() }).inc();
     }
 
-    /// A call to a node ended.
+    /// Records the latency of a finished call to a node, and counts it if it failed.
     pub fn upstream(&self, answer: &Result<Outcome, Status>, took: Duration) {
         self.upstream_seconds.observe(took.as_secs_f64());
         if let Err(status) = answer {

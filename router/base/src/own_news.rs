@@ -1,4 +1,4 @@
-//! News of a person's own state, which go to all their sessions on all routers.
+//! Updates of a user's own state, which are sent to all of the user's sessions on all routers.
 
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::{self as wire, Signal, own_news::What};
@@ -7,36 +7,33 @@ use hansard_proto::v1::OwnState;
 
 use crate::convert;
 
-/// The seq of a room's first entry. Clients learn of a new room by a read mark there.
+/// The seq of a room's first entry. Clients learn of a new room through a read mark at this seq.
 pub const ROOM_CREATED_SEQ: u64 = 1;
 
-/// What has changed.
+/// A change of a user's own state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OwnNews {
-    /// The person's read mark has moved.
+    /// The user's read mark has moved.
     ReadMark {
-        /// Where.
         room: RoomId,
-        /// All up to here is read.
+        /// Everything up to this seq is read.
         seq: u64,
     },
-    /// The person was put into a room, or written to there for the first time.
+    /// The user was added to a room, or received the first message in it.
     Added {
-        /// Which.
         room: RoomId,
     },
-    /// The person has left a room that stays theirs, so no entry ends their follows.
+    /// The user has left a room but remains a member, so no entry ends their follows.
     Left {
-        /// Which.
         room: RoomId,
-        /// Its newest seq.
+        /// The room's newest seq.
         seq: u64,
     },
-    /// Clients should read something anew. A new kind of own state is a value of `OwnState`, and needs no code here.
+    /// Clients should reload some state. A new kind of state only needs a value in `OwnState`, and no code here.
     Changed {
-        /// What.
+        /// The state to reload.
         state: OwnState,
-        /// The room, if it is of one.
+        /// The room, if the state belongs to a room.
         room: Option<RoomId>,
     },
 }
@@ -45,9 +42,10 @@ impl OwnNews {
     /// Asks a client to call `SyncRooms` again.
     pub const RESYNC: Self = Self::Changed { state: OwnState::RoomList, room: None };
 
-    /// The signal that tells other routers.
+    /// Encodes the update as a signal for other routers.
     pub fn to_signal(self, person: PersonId) -> Signal {
-        // Releases up to 0.2 know these as read marks. They drop the rest, which names no person in their field.
+        // Releases up to 0.2 understand the first three kinds as read marks. They drop `Changed`, which leaves the
+        // legacy `person` field empty.
         let as_mark =
             |room, read_seq| Signal { person: bytes(person), room: bytes(room), read_seq, ..Signal::default() };
         let (room, what, legacy) = match self {
@@ -60,10 +58,10 @@ impl OwnNews {
         Signal { own: Some(own), ..legacy }
     }
 
-    /// Reads another router's signal. `None` for typing, presence, and news that only later releases know.
+    /// Decodes another router's signal. Returns `None` for typing, presence, and updates that only later releases know.
     pub fn from_signal(signal: &Signal) -> Option<(PersonId, Self)> {
         let Some(own) = &signal.own else {
-            // It comes from a release up to 0.2, or has passed a node of one.
+            // The signal comes from a release up to 0.2, or has passed through a node of such a release.
             let (room, seq) = (convert::room(&signal.room).filter(|_| signal.read_seq > 0)?, signal.read_seq);
             let news = if signal.left { Self::Left { room, seq } } else { Self::ReadMark { room, seq } };
             return Some((convert::person(&signal.person)?, news));
@@ -90,7 +88,7 @@ mod tests {
 
     // Promise rolling-upgrades.
     #[test]
-    fn news_come_back_and_earlier_releases_pass_on_what_they_know() {
+    fn updates_round_trip_and_old_releases_forward_known_kinds() {
         let (person, room) = (PersonId::from_bytes([1; 16]), RoomId::from_bytes([2; 16]));
         let (mark, left) = (OwnNews::ReadMark { room, seq: 7 }, OwnNews::Left { room, seq: 9 });
         for (news, by_earlier) in [

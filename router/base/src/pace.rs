@@ -1,5 +1,5 @@
-//! A person's rate limits on this router, over all sessions and calls. Frames beyond the limit are refused. Messages
-//! beyond it are only delayed, so that existing programs are not refused what they were promised.
+//! A user's rate limits on this router, across all sessions and calls. Frames over the limit are refused. Messages over
+//! the limit are only delayed, so that existing programs keep working as documented.
 
 use std::time::Duration;
 
@@ -15,13 +15,13 @@ const BURST_S: u32 = 20;
 /// The longest delay imposed on a message; shorter than clients' call timeout.
 const LONGEST: Duration = Duration::from_secs(10);
 
-/// How many messages a second one account may write on this router, on average; 0: as many as it likes.
+/// The average number of messages per second that one account may send on this router. 0 means unlimited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct MessageRates {
-    /// In browsers, where people type.
+    /// The limit for browser sessions, in which humans type.
     pub browsers: u32,
-    /// By programs, which have any other token.
+    /// The limit for programs, which means all other tokens.
     pub programs: u32,
 }
 
@@ -49,13 +49,13 @@ impl Writing {
 /// The rate limiter's decision on a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Paced {
-    /// The account sends faster than a person types.
+    /// Whether the account sends faster than a human types.
     pub is_flood: bool,
     /// How long the sender is delayed.
     pub wait: Duration,
 }
 
-/// One person's token buckets: for frames, and for messages from browsers and from programs.
+/// One user's token buckets: for frames, and for messages from browsers and from programs.
 #[derive(Debug)]
 pub struct Pace {
     frames: Bucket,
@@ -64,7 +64,7 @@ pub struct Pace {
 }
 
 impl Pace {
-    /// Creates the buckets of a person with no activity yet.
+    /// Creates the buckets of a user with no activity yet.
     pub fn new(rates: &Rates, messages: &MessageRates, now: Instant) -> Self {
         Self {
             frames: Bucket::new(rates.person_per_second, rates.person_burst, now),
@@ -99,7 +99,7 @@ mod tests {
 
     // Promise brake-stops-spread.
     #[test]
-    fn whoever_floods_waits_in_a_browser_and_programs_only_where_operators_say_so() {
+    fn floods_delay_browsers_by_default_and_programs_if_configured() {
         let now = Instant::now();
         let (rates, standard) = (Rates::default(), MessageRates::default());
         let at_once = standard.browsers * BURST_S;
@@ -109,15 +109,15 @@ mod tests {
         let browser = pace.write(false, now);
         assert!(browser.is_flood && browser.wait > Duration::ZERO && browser.wait <= Duration::from_millis(50));
         assert_eq!(pace.write(true, now), Paced { is_flood: true, wait: Duration::ZERO });
-        // However many sessions somebody has.
+        // The delay is capped, however many sessions the user sends from.
         assert!((0..FAST).all(|_| pace.write(false, now).wait <= LONGEST));
-        assert_eq!(pace.write(false, now + Duration::from_secs(60)), passes, "what is over is forgotten");
+        assert_eq!(pace.write(false, now + Duration::from_secs(60)), passes, "the bucket refills after a pause");
 
         let bound = MessageRates { browsers: 0, programs: 100 };
         let mut pace = Pace::new(&rates, &bound, now);
         assert!((0..FAST).all(|_| pace.write(false, now).wait.is_zero()));
         assert!((0..100 * BURST_S).all(|_| pace.write(true, now) == passes));
         assert!(pace.write(true, now).wait > Duration::ZERO);
-        assert!(pace.take(1, now).is_ok(), "frames are counted by themselves");
+        assert!(pace.take(1, now).is_ok(), "frames have a separate bucket");
     }
 }

@@ -1,4 +1,4 @@
-//! The authenticated person behind a session or a call, and the scopes of their token.
+//! The authenticated user behind a session or a call, and the scopes of their token.
 
 use std::sync::Arc;
 
@@ -7,12 +7,11 @@ use hansard_proto::cluster::v1 as edge;
 use hansard_proto::convert::bytes;
 use hansard_proto::methods::Scope;
 
-/// An authenticated person. Holds no token.
+/// An authenticated user. Holds no token.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Principal {
-    /// The person.
     pub person: PersonId,
-    /// The person's epoch at admission.
+    /// The user's epoch at admission.
     pub epoch: u64,
     /// The token has the role `operator`.
     pub operator: bool,
@@ -20,33 +19,32 @@ pub struct Principal {
     pub issuer: Arc<str>,
     /// The token's id, if it has one.
     pub token_id: Option<Arc<str>>,
-    /// When the token was issued, seconds since 1970.
+    /// When the token was issued, in Unix seconds.
     pub issued_s: i64,
-    /// When the token expires, seconds since 1970.
+    /// When the token expires, in Unix seconds.
     pub expires_s: i64,
-    /// What the token may be used for.
     pub scopes: Scopes,
-    /// The newest notice that the person had accepted when the token was looked up.
+    /// The newest notice version that the user had accepted when the token was looked up.
     pub notice: u64,
     /// The token is not a browser's, so a program may be using it.
     pub program: bool,
-    /// The owner, if the person is a bot.
+    /// The bot's owner, if the account is a bot.
     pub owner: Option<PersonId>,
 }
 
-/// The subset of its person's rights that a token may use. Tokens from the company's identity provider have
+/// The subset of a user's rights that a token may use. Tokens from the company's identity provider have
 /// [`Scopes::ALL`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Scopes {
-    /// Rooms, messages and people.
+    /// Access to rooms, messages and users.
     pub chat: bool,
-    /// Provisioning people and groups from the company's directory.
+    /// Provisioning users and groups from the company's directory.
     pub provision: bool,
-    /// What operators do.
+    /// Operator actions.
     pub operate: bool,
-    /// Opening trunks, which operators must give in so many words.
+    /// Opening trunks. An operator must grant this scope explicitly.
     pub trunk: bool,
-    /// The person's own account, and tokens for others.
+    /// Managing the user's own account, and issuing tokens for others.
     pub account: bool,
 }
 

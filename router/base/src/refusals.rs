@@ -1,5 +1,5 @@
-//! Reports to the record what this router refused to authenticated people. Refusals are counted by person and reason,
-//! and sent in rounds to the person's home shard, so that a flood becomes one number.
+//! Records in the audit log the requests of authenticated users that this router refused. Refusals are counted by user
+//! and reason, and sent in rounds to the user's home shard, so that a flood becomes a single count.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -35,7 +35,7 @@ struct Report {
     request: RequestId,
     reason: String,
     counted: Counted,
-    /// An earlier try may have been recorded.
+    /// Whether an earlier attempt may have been recorded.
     unknown: bool,
 }
 
@@ -52,14 +52,14 @@ impl Waiting {
     }
 }
 
-/// What came of a report.
+/// The outcome of a failed attempt to send a report.
 #[derive(Debug, PartialEq, Eq)]
 enum Fate {
-    /// Nothing was done.
+    /// The report was certainly not recorded.
     NotDone,
-    /// It may have been recorded.
+    /// The report may have been recorded.
     Unknown,
-    /// The cluster rejected it.
+    /// The cluster rejected the report.
     Refused,
 }
 
@@ -98,7 +98,7 @@ impl Refusals {
         counted.last_us = now_us;
     }
 
-    /// Reports from time to time, for ever.
+    /// Sends a round of reports every [`REFUSALS_INTERVAL`]. Never returns.
     pub async fn report_periodically(&self, upstream: &Upstream) {
         loop {
             tokio::time::sleep(REFUSALS_INTERVAL).await;
@@ -142,8 +142,8 @@ impl Refusals {
         round
     }
 
-    /// Requeues a failed report. One that may have been recorded is kept unchanged; one that certainly was not goes
-    /// back into the running counts.
+    /// Requeues a failed report. A report that may have been recorded is kept unchanged. A report that certainly was
+    /// not recorded is merged back into the running counts.
     fn failed(&self, report: Report, why: &Status) {
         let mut waiting = self.waiting();
         let full = waiting.is_full();
@@ -177,7 +177,7 @@ impl Refusals {
     }
 }
 
-/// What a failed call says of the report.
+/// Classifies the error of a failed report.
 fn fate(why: &Status) -> Fate {
     match status::code_of(why) {
         _ if status::has_reason(why, reason::NO_LEADER) || refuse::is_alone(why) => Fate::NotDone,
@@ -238,7 +238,7 @@ mod tests {
 
     // Promise all-is-recorded.
     #[test]
-    fn what_may_have_been_recorded_is_sent_again_as_it_was() {
+    fn report_with_unknown_outcome_is_resent_unchanged() {
         let (refusals, _) = refusals();
         refusals.add(&principal(1), &refused());
         let first = one(&refusals);
@@ -246,11 +246,11 @@ mod tests {
         refusals.failed(first, &status::unknown_outcome("the link broke"));
         refusals.add(&principal(1), &refused());
         let mut round = refusals.round();
-        let newer = round.pop().expect("what was refused since");
+        let newer = round.pop().expect("the newer refusal has its own report");
         assert_ne!(newer.request, request);
-        // Turned away now, it may have been recorded before.
+        // This attempt is rejected, but the earlier attempt may have been recorded.
         let [overloaded, ..] = not_done();
-        refusals.failed(round.pop().expect("the first"), &overloaded);
+        refusals.failed(round.pop().expect("the first report is retried"), &overloaded);
         let again = one(&refusals);
         assert_eq!((again.request, again.counted.count), (request, 1));
         assert_eq!(refusals.metrics.refusals_dropped.get(), 0);
@@ -258,7 +258,7 @@ mod tests {
 
     // Promise all-is-recorded.
     #[test]
-    fn what_was_surely_not_recorded_is_counted_on() {
+    fn unrecorded_report_is_merged_back_into_the_counts() {
         let (refusals, clock) = refusals();
         for (told, why) in (1..).zip(not_done()) {
             clock.set(told);
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_kept_is_counted_as_dropped() {
+    fn discarded_refusals_increment_the_dropped_metric() {
         let (refusals, _) = refusals();
         let stale = status::new(Code::Unauthenticated, reason::PERSON_EPOCH_STALE, "revoked");
         refusals.add(&principal(0), &refused());
@@ -289,7 +289,7 @@ mod tests {
         for number in 2..=REFUSALS as u64 + 2 {
             refusals.add(&principal(number), &refused());
         }
-        assert_eq!(refusals.metrics.refusals_dropped.get(), 2, "one more than have room");
+        assert_eq!(refusals.metrics.refusals_dropped.get(), 2, "one refusal exceeds the capacity");
         let [overloaded, ..] = not_done();
         for (report, why) in round.into_iter().zip([overloaded, status::unknown_outcome("the link broke")]) {
             refusals.failed(report, &why);

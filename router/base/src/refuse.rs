@@ -11,27 +11,26 @@ use crate::reason;
 
 /// The message for an expired token, at admission and when it ends an open session.
 pub const EXPIRED_TEXT: &str = "the token has expired; reconnect with a new token";
-/// The message for a revoked token, likewise.
+/// The message for a revoked token, at admission and when it ends an open session.
 pub const REVOKED_TEXT: &str = "the token was revoked";
 
-/// Why a request of an authenticated person came to nothing.
+/// Why a request of an authenticated user failed.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Fault {
-    /// This router refused it; the refusal is reported to the person's home shard.
+    /// This router refused the request. The refusal is reported to the user's home shard.
     Here(Status),
-    /// A node refused it and records that itself, or the outcome is unknown.
+    /// A node refused the request and records that itself, or the outcome is unknown.
     There(Status),
 }
 
 impl Fault {
-    /// What the client is told.
+    /// Returns the status to send to the client.
     pub fn into_status(self) -> Status {
         match self {
             Self::Here(status) | Self::There(status) => status,
         }
     }
 
-    /// Whether it is for this reason.
     pub fn has_reason(&self, reason: &str) -> bool {
         let (Self::Here(status) | Self::There(status)) = self;
         status::has_reason(status, reason)
@@ -44,62 +43,62 @@ impl From<InvalidField> for Fault {
     }
 }
 
-/// A field breaks a rule.
+/// Refuses a request with an invalid field.
 pub fn field(reason: &str, field: &str, message: impl Into<String>) -> Fault {
     fields::field(reason, field, message).into()
 }
 
-/// A field is longer than `limit` (of `unit`).
+/// Refuses a request with a field that is longer than `limit`, measured in `unit`.
 pub fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str) -> Fault {
     fields::too_long(reason, name, found, limit, unit).into()
 }
 
-/// Too much at once; nothing was done.
+/// Refuses a request that exceeds a concurrency limit. Nothing was done.
 pub fn overloaded(what: &str, limit: usize) -> Status {
     let text = format!("too many concurrent {what} (at most {limit}); nothing was done, try again shortly");
     let full = status::with_metadata(Code::ResourceExhausted, reason::OVERLOADED, text, [("limit", limit.to_string())]);
     status::add_retry(full, status::DEFAULT_RETRY)
 }
 
-/// Too fast; nothing was done.
+/// Refuses a request that exceeds a rate limit. Nothing was done.
 pub fn rate_limited(wait: Duration) -> Status {
     let wait = wait.max(Duration::from_millis(1));
     status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, "too many requests; nothing was done", wait)
 }
 
-/// The token is not good enough.
+/// Refuses a request whose token is missing or invalid.
 pub fn unauthenticated(reason: &str, message: &str) -> Status {
     status::new(Code::Unauthenticated, reason, message)
 }
 
-/// The router cannot serve now.
+/// Reports that the router is temporarily unavailable, and suggests a retry after a second.
 pub fn unavailable(reason: &str, message: impl Into<String>) -> Status {
     status::retryable(Code::Unavailable, reason, message, Duration::from_secs(1))
 }
 
-/// Whether a call came to nothing because the office is cut off from what it needs.
+/// Returns whether a call failed because the isolated office cannot reach the shard that the call needs.
 pub fn is_alone(status: &Status) -> bool {
     status::has_reason(status, reason::OFFICE_ALONE)
 }
 
-/// A unary call was not answered in time.
+/// Reports that a unary call timed out, so its outcome is unknown.
 pub fn unanswered() -> Status {
     let text = "the request timed out; the outcome is unknown: retry with the same request id";
     status::retryable(Code::DeadlineExceeded, reason::DEADLINE_EXCEEDED, text, status::DEFAULT_RETRY)
 }
 
-/// A request's body was not there in time.
+/// Refuses a request whose body did not arrive in time.
 pub fn body_too_slow(within: Duration) -> Status {
     let text = format!("the request body did not arrive within {} ms; nothing was done", within.as_millis());
     status::retryable(Code::ResourceExhausted, reason::BODY_TOO_SLOW, text, status::DEFAULT_RETRY)
 }
 
-/// A node answered with something else than what was asked for.
+/// Reports that a node's response has an unexpected type.
 pub fn wrong_answer() -> Fault {
     Fault::There(status::new(Code::Internal, reason::INTERNAL, "unexpected response type from a node"))
 }
 
-/// The client's frame cannot be taken at all.
+/// Refuses an invalid client frame.
 pub fn frame(reason: &str, message: impl Into<String>) -> Status {
     status::new(Code::InvalidArgument, reason, message)
 }

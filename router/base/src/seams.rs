@@ -5,13 +5,11 @@ use std::sync::Arc;
 use hansard_runtime::net::Transport;
 use hansard_runtime::{Clock, Entropy};
 
-/// What a simulation puts in the place of the real world.
+/// The network, clock and randomness, which a simulation replaces with fakes.
 #[derive(Clone)]
 pub struct Seams {
-    /// The network.
     pub transport: Arc<dyn Transport>,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
-    /// Randomness.
     pub entropy: Arc<dyn Entropy>,
 }

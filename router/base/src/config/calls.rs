@@ -1,48 +1,50 @@
-//! Where the company holds its calls, and which links lead there.
+//! Settings for video calls: the meeting provider, and the meeting links that are allowed.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::{Hidden, is_loopback_host};
 
-/// What a meeting's name replaces in `call_url`.
+/// The part of `call_url` that is replaced with a meeting's name.
 const PLACEHOLDER: &str = "{meeting}";
-/// Jitsi folds case; and without digits and vowels no content rule finds a number or a word in a name.
+/// The alphabet of meeting names. It is lower case because Jitsi folds case, and has no digits or vowels so that no
+/// content rule finds a number or a word in a name.
 const LETTERS: &[u8; 16] = b"bcdfghjkmnpqrstv";
-/// Letters of a meeting's name, of four bits each.
+/// The length of a meeting name. Each letter encodes four bits.
 const NAME_LETTERS: usize = 24;
-/// Everybody who joins gets a token, on which they could try short secrets. RFC 7518 asks HS256 for as many bytes.
+/// The minimum length of the Jitsi secret, as RFC 7518 requires for HS256. Every participant receives a token, which
+/// they could use to brute-force a short secret.
 const SECRET_BYTES: usize = 32;
 
-/// The settings of calls. Without `url` and `link_hosts` there are none.
+/// The call settings. Calls are disabled if neither `url` nor `link_hosts` is set.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct CallConfig {
-    /// The link of a new meeting, with `{meeting}` in the place of its name.
+    /// The URL template for new meetings, in which `{meeting}` stands for the meeting's name.
     pub url: Option<String>,
-    /// The hosts of meetings whose links people may bring. `*.` in front stands for all below a name.
+    /// The hosts for which users may supply their own meeting links. A leading `*.` matches all subdomains.
     pub link_hosts: Vec<String>,
-    /// Rooms with people from outside have calls, too.
+    /// Whether calls are also allowed in rooms with external users.
     pub with_outsiders: bool,
-    /// The `app_id` of the Jitsi at `url`, if it asks for tokens.
+    /// The `app_id` of the Jitsi server at `url`, if that server requires tokens.
     pub jitsi_app_id: String,
-    /// Its `app_secret`.
+    /// The Jitsi server's `app_secret`.
     pub jitsi_secret: Hidden,
 }
 
-/// What is wrong with the settings of calls.
+/// Why the call settings are invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallConfigError {
-    /// No link can be made of it.
+    /// The URL template cannot produce a valid link.
     #[error(
         "invalid call_url {0}: expected an https URL with {{meeting}} once after the host, such as \
          https://meet.example.com/{{meeting}}"
     )]
     Url(String),
-    /// It is more or less than a host.
+    /// An entry of `link_hosts` is not a plain host name.
     #[error("invalid call_link_hosts entry {0:?}: expected a host name, such as teams.microsoft.com or *.zoom.us")]
     Host(String),
-    /// No token can be made, or no safe one.
+    /// The Jitsi token settings are incomplete, or the secret is too short.
     #[error(
         "Jitsi tokens require call_url, call_jitsi_app_id, and a call_jitsi_secret of at least {SECRET_BYTES} bytes"
     )]
@@ -66,23 +68,23 @@ impl CallConfig {
         }
     }
 
-    /// The host at which new meetings are made.
+    /// Returns the host on which new meetings are created.
     pub fn provider(&self) -> Option<String> {
         host_of(&self.url.as_ref()?.replace(PLACEHOLDER, "a"))
     }
 
-    /// The link of the meeting whose name these ids give.
+    /// Returns the link of the meeting whose name is derived from `ids`.
     pub fn new_link(&self, ids: &[&[u8; 16]]) -> Option<String> {
         Some(self.url.as_ref()?.replace(PLACEHOLDER, &Self::meeting_name(ids)))
     }
 
-    /// The meeting name that these ids give. It does not depend on the settings.
+    /// Derives a meeting name from `ids`. The result does not depend on the settings.
     pub fn meeting_name(ids: &[&[u8; 16]]) -> String {
         let hash = ids.iter().fold(Sha256::new_with_prefix("hansard meeting"), Digest::chain_update).finalize();
         hash[..NAME_LETTERS].iter().map(|byte| char::from(LETTERS[usize::from(byte & 15)])).collect()
     }
 
-    /// What Jitsi calls the meeting, which is the last part of the path, if the link is one of [`Self::new_link`].
+    /// Returns Jitsi's name for the meeting (the last path segment), if the link was built by [`Self::new_link`].
     pub fn meeting_of<'a>(&self, link: &'a str) -> Option<&'a str> {
         let (before, behind) = self.url.as_ref()?.split_once(PLACEHOLDER)?;
         let name = link.strip_prefix(before)?.strip_suffix(behind)?;
@@ -90,7 +92,8 @@ impl CallConfig {
         link.split(['?', '#']).next()?.trim_end_matches('/').rsplit('/').next().filter(|_| is_ours)
     }
 
-    /// Whether people may bring this link. One of [`Self::new_link`] would get them a token for another room's meeting.
+    /// Returns whether users may supply this link. Links built by [`Self::new_link`] are refused, since they would give
+    /// the user a token for another room's meeting.
     pub fn takes_own_link(&self, link: &str) -> bool {
         let Some(host) = host_of(link).filter(|_| self.meeting_of(link).is_none()) else { return false };
         self.link_hosts.iter().map(|allowed| allowed.to_ascii_lowercase()).any(|allowed| {
@@ -102,7 +105,8 @@ impl CallConfig {
     }
 }
 
-/// The host of a link that is encrypted or local, and that no browser could read as that of another host.
+/// Returns a link's host, provided that the link is https or loopback, and that no browser could parse it as another
+/// host.
 fn host_of(link: &str) -> Option<String> {
     let (scheme, rest) = link.split_once("://")?;
     let authority = rest.split(['/', '?', '#']).next()?;
@@ -130,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn own_links_lead_to_the_named_hosts_alone() {
+    fn custom_links_are_limited_to_allowed_hosts() {
         let calls = config("https://meet.example/acme-{meeting}#config.a=1", &["*.Zoom.example", "meet.example"]);
         for link in [
             "https://us02web.zoom.example/j/1?pwd=a.1",
@@ -156,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_that_cannot_work_are_refused() {
+    fn invalid_call_settings_are_refused() {
         for url in ["https://meet.example/", "http://meet.example/{meeting}", "https://{meeting}.example", "{meeting}"]
         {
             assert_eq!(config(url, &[]).check(), Err(CallConfigError::Url(url.to_owned())));

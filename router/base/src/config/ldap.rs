@@ -7,36 +7,35 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::Hidden;
 
-/// The settings of an LDAP directory. Without `urls` there is none.
+/// The LDAP settings. LDAP is disabled if `urls` is empty.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LdapConfig {
-    /// Its servers, in the order in which they are tried: `ldaps://HOST`, or `ldap://HOST`, where StartTLS encrypts.
+    /// The servers, in the order in which they are tried: `ldaps://HOST`, or `ldap://HOST` for StartTLS.
     pub urls: Vec<String>,
-    /// Speak `ldap://` in plaintext.
+    /// Whether `ldap://` connections use plaintext instead of StartTLS.
     pub plaintext: bool,
-    /// The authorities that the servers' certificates must come from, PEM; the machine's if absent.
+    /// A PEM file with the CAs that must have signed the servers' certificates. Defaults to the system's CAs.
     pub ca: Option<PathBuf>,
     /// The account that the router binds as to read the directory.
     pub user: String,
-    /// That account's password.
+    /// The password of the bind account.
     pub password: Hidden,
-    /// The base DN under which people and groups are searched.
+    /// The base DN for user and group searches.
     pub base: String,
-    /// A filter that fits people.
+    /// A filter that matches users.
     pub people: Option<String>,
     /// A filter that matches groups; if empty, no groups are imported.
     pub groups: Option<String>,
-    /// The attribute that holds the permanent id of a person or group.
+    /// The attribute that holds the permanent id of a user or group.
     pub id: Option<String>,
-    /// The attribute that people sign in with.
+    /// The attribute that holds the user name for sign-in.
     pub user_name: Option<String>,
-    /// A filter that fits operators.
+    /// A filter that matches operators.
     pub operators: Option<String>,
-    /// The interval between polls of the directory, in seconds.
+    /// The interval between LDAP syncs, in seconds.
     pub look_seconds: u64,
-    /// How many people the company's directory may lock out within an hour, by LDAP or SCIM. A larger number is treated
-    /// as a mistake.
+    /// The maximum number of users that LDAP or SCIM may deactivate within an hour. More are treated as a mistake.
     pub most_leavers: usize,
     /// How many wrong passwords for one account are passed to the directory before further attempts must wait.
     pub wrong_passwords: u32,
@@ -64,7 +63,7 @@ impl Default for LdapConfig {
 }
 
 impl LdapConfig {
-    /// Whether there is a directory.
+    /// Returns whether LDAP is configured.
     pub fn is_set(&self) -> bool {
         !self.urls.is_empty()
     }

@@ -22,21 +22,22 @@ use crate::pace::MessageRates;
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RouterConfig {
-    /// Its name, such as `router1`.
+    /// The router's name, such as `router1`.
     pub name: String,
-    /// Its site, such as `boston`.
+    /// The router's site, such as `boston`.
     pub site: String,
-    /// Where it serves gRPC, `host:port`.
+    /// The gRPC listen address, as `host:port`.
     pub grpc_listen: String,
-    /// Where it serves WebSocket, `host:port`.
+    /// The WebSocket listen address, as `host:port`.
     pub ws_listen: String,
-    /// Where it serves metrics and health, `host:port`; plaintext.
+    /// The listen address for metrics and health checks, as `host:port`. It uses plaintext.
     pub metrics_listen: String,
-    /// The URL that clients reach its gRPC by, told to them as an alternate; made from where it listens if absent,
-    /// unless that is all addresses.
+    /// The gRPC URL that is advertised to clients as an alternate. Defaults to the listen address, unless that is a
+    /// wildcard address.
     #[serde(default)]
     pub advertise_grpc: Option<String>,
-    /// The URL that clients reach its WebSocket by, path and all, told to them as an alternate; made likewise.
+    /// The WebSocket URL, including its path, that is advertised to clients as an alternate. It defaults in the same
+    /// way as `advertise_grpc`.
     #[serde(default)]
     pub advertise_ws: Option<String>,
     /// Whether gRPC reflection is served. It needs no token.
@@ -45,20 +46,22 @@ pub struct RouterConfig {
     /// Whether the presence and typing indicators of this router's clients are ignored.
     #[serde(default)]
     pub disable_presence: bool,
-    /// Nodes to begin with, `host:port`.
+    /// The seed nodes, as `host:port`.
     pub nodes: Vec<String>,
-    /// Its identity among routers and nodes; without one the links are plaintext, on loopback only unless allowed.
+    /// The TLS identity for links to nodes. Without it, links use plaintext, which is limited to loopback unless
+    /// `allow_plaintext` is set.
     #[serde(default)]
     pub tls: Option<TlsPaths>,
-    /// The TLS identity presented to clients. Without it clients use plaintext, on loopback only unless allowed.
+    /// The TLS identity presented to clients. Without it, clients use plaintext, which is limited to loopback unless
+    /// `allow_plaintext` is set.
     #[serde(default)]
     pub client_tls: Option<TlsPaths>,
     /// Allows plaintext outside loopback, for when a proxy in front of this router terminates TLS.
     #[serde(default)]
     pub allow_plaintext: bool,
-    /// The JSON Web Key Set: a file's path, or a URL; outside loopback https, unless plaintext is wanted.
+    /// The file path or URL of the JSON Web Key Set. A non-loopback URL must be https unless `allow_plaintext` is set.
     pub jwks: String,
-    /// The authorities that a https URL's certificate must come from, PEM; the machine's if absent.
+    /// A PEM file with the CAs that must have signed the JWKS server's certificate. Defaults to the system's CAs.
     #[serde(default)]
     pub jwks_ca: Option<PathBuf>,
     /// The issuer (`iss`) that tokens must have.
@@ -66,16 +69,17 @@ pub struct RouterConfig {
     /// The audience (`aud`) that tokens must have.
     #[serde(default = "default_audience")]
     pub audience: String,
-    /// The claim that names a person: `sub`, or with Entra ID `oid`, which all of a company's applications share.
+    /// The claim that identifies a user: `sub`, or `oid` with Entra ID, which is the same in all of a company's
+    /// applications.
     #[serde(default = "person_claim")]
     pub person_claim: String,
     /// The claim that identifies operators; a dotted path selects a nested claim.
     #[serde(default = "operator_claim")]
     pub operator_claim: String,
-    /// The values of that claim that mean operator.
+    /// The values of `operator_claim` that mark an operator.
     #[serde(default = "operator_values")]
     pub operator_values: Vec<String>,
-    /// `inside`, or `dmz`: where people from outside the company sign in as well.
+    /// `inside`, or `dmz` for a router at which external users also sign in.
     #[serde(default = "default_zone")]
     pub zone: String,
     /// Settings for signing in with a browser.
@@ -85,25 +89,25 @@ pub struct RouterConfig {
     /// files cannot be sent.
     #[serde(default)]
     pub files: Option<String>,
-    /// Bytes of the largest file that is taken.
+    /// The maximum size of an uploaded file, in bytes.
     #[serde(default = "default_file")]
     pub files_max_bytes: u64,
-    /// Where calls are held. It must be the same on all routers.
+    /// The call settings, which must be the same on all routers.
     #[serde(default)]
     pub calls: CallConfig,
     /// Rate and session limits.
     #[serde(default)]
     pub rates: Rates,
-    /// How many messages a second one account may write.
+    /// The message rate limits per account.
     #[serde(default)]
     pub message_rates: MessageRates,
-    /// Bytes of recent entries, of all followed rooms together, that are kept for their followers.
+    /// The byte budget for the ring buffers of recent entries, shared by all followed rooms.
     #[serde(default = "default_rings")]
     pub rings_bytes: usize,
-    /// How much is kept of people.
+    /// The sizes of the per-user caches.
     #[serde(default)]
     pub capacity: Capacity,
-    /// How long a drain may take, seconds.
+    /// The drain timeout, in seconds.
     #[serde(default = "default_drain")]
     pub drain_seconds: u64,
 }
@@ -117,9 +121,9 @@ pub enum ConfigError {
          allow_plaintext = true if a proxy in front of this router provides encryption"
     )]
     Plaintext {
-        /// The setting.
+        /// The name of the setting.
         key: &'static str,
-        /// Its value.
+        /// The setting's value.
         address: String,
         /// The missing TLS setting.
         missing: &'static str,
@@ -133,7 +137,7 @@ pub enum ConfigError {
     /// A required setting is empty.
     #[error("{0} is empty")]
     Empty(&'static str),
-    /// There is no such zone for a router.
+    /// The zone is neither `inside` nor `dmz`.
     #[error("invalid zone {0:?}: expected inside, or dmz for a router that also serves external users")]
     Zone(String),
     /// `advertise_ws` is not a WebSocket URL that clients can dial.
@@ -145,7 +149,7 @@ pub enum ConfigError {
     /// The sign-in settings are unusable or unsafe.
     #[error(transparent)]
     SignIn(#[from] SignInError),
-    /// The settings of calls are unusable or unsafe.
+    /// The call settings are unusable or unsafe.
     #[error(transparent)]
     Calls(#[from] CallConfigError),
 }
@@ -193,12 +197,12 @@ impl RouterConfig {
         self.nodes.iter().try_for_each(|node| self.check_plaintext("nodes", node, "tls", self.tls.is_some()))
     }
 
-    /// Where the router stands.
+    /// Returns the network zone that the router is in.
     pub fn zone(&self) -> Zone {
         Zone::named(&self.zone).unwrap_or_default()
     }
 
-    /// Whether there is no external token issuer, and people sign in with local or LDAP passwords.
+    /// Returns whether there is no external token issuer, and users sign in with local or LDAP passwords.
     fn has_own_people(&self) -> bool {
         let by_password = self.sign_in.passwords == Some(true) || self.sign_in.ldap.is_set();
         by_password && self.issuer.is_empty() && self.jwks.is_empty()
@@ -253,7 +257,7 @@ fn default_audience() -> String {
     "hansard".to_owned()
 }
 
-/// The claim that names a person, unless another is named.
+/// The default claim that identifies a user.
 pub fn person_claim() -> String {
     "sub".to_owned()
 }
@@ -263,7 +267,7 @@ pub fn operator_claim() -> String {
     "roles".to_owned()
 }
 
-/// The default values of that claim that mark an operator.
+/// The default values of the operator claim that mark an operator.
 pub fn operator_values() -> Vec<String> {
     vec!["operator".to_owned()]
 }
@@ -285,7 +289,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn loopback_is_known() {
+    fn loopback_addresses_are_recognised() {
         for yes in ["127.0.0.1:1", "127.9.9.9:1", "[::1]:1", "localhost:1"] {
             assert!(is_loopback(yes), "{yes}");
         }
@@ -296,7 +300,7 @@ mod tests {
 
     // Promise links-are-encrypted.
     #[test]
-    fn plaintext_outside_loopback_must_be_asked_for() {
+    fn plaintext_outside_loopback_requires_opt_in() {
         let mut config: RouterConfig = serde_json::from_str(
             r#"{"name":"r","site":"s","grpc_listen":"0.0.0.0:1","ws_listen":"127.0.0.1:2","metrics_listen":"127.0.0.1:3",
                 "nodes":["127.0.0.1:4"],"jwks":"keys.json","issuer":"i"}"#,

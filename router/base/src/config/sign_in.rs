@@ -1,4 +1,4 @@
-//! Settings for signing in by a browser.
+//! Settings for browser sign-in.
 
 use std::fmt;
 
@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::{LdapConfig, RouterConfig, is_loopback, is_safe_url};
 
-/// Longest time that a browser may stay signed in, hours: 400 days, as long as browsers keep a cookie.
+/// The maximum lifetime of a browser session, in hours. Browsers keep a cookie for at most 400 days.
 const MAX_SESSION_HOURS: u64 = 400 * 24;
 /// The host of Google's issuer, at which anyone can create an account.
 const GOOGLE: &str = "accounts.google.com";
 
-/// A secret text, which `Debug` does not print.
+/// A secret string, which `Debug` does not print.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Hidden(pub String);
@@ -23,7 +23,7 @@ impl fmt::Debug for Hidden {
     }
 }
 
-/// The settings for signing in by a browser.
+/// The settings for browser sign-in.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SignInConfig {
@@ -33,13 +33,13 @@ pub struct SignInConfig {
     pub public_url: Option<String>,
     /// This application's OIDC client id. Setting it enables sign-in at the issuer.
     pub oidc_client_id: Option<String>,
-    /// The application's secret there.
+    /// This application's OIDC client secret.
     pub oidc_client_secret: Hidden,
     /// The issuer's display name.
     pub oidc_name: Option<String>,
     /// The scopes requested from the issuer.
     pub oidc_scopes: Vec<String>,
-    /// Claims that a person must have to sign in, as `claim=value`.
+    /// Claims that a user must have to sign in, as `claim=value`.
     pub oidc_require: Vec<String>,
     /// Whether local passwords and passkeys are enabled. If absent, they are unless OIDC or LDAP is configured.
     pub passwords: Option<bool>,
@@ -47,7 +47,7 @@ pub struct SignInConfig {
     pub browser_session_hours: u64,
     /// Demo accounts, which anyone may sign in to.
     pub demo_people: Vec<String>,
-    /// The company's directory, where people have their passwords.
+    /// The LDAP directory against which users' passwords are checked.
     pub ldap: LdapConfig,
 }
 
@@ -84,13 +84,13 @@ pub enum SignInError {
     /// The issuer is not an https URL, so an attacker on the path could forge sign-ins.
     #[error("invalid issuer \"{0}\": browser sign-in requires an https URL")]
     Issuer(String),
-    /// An issuer that vouches for people of every company.
+    /// The issuer is a multi-tenant endpoint, which accepts users of every organisation.
     #[error(
         "issuer {0} accepts users of every organisation: name your tenant, as in \
          https://login.microsoftonline.com/TENANT/v2.0"
     )]
     EveryTenant(String),
-    /// An issuer where everybody in the world has an account.
+    /// Anyone can create an account at the issuer, and sign-in is not restricted to a domain.
     #[error(
         "anyone can create an account at {GOOGLE}: restrict sign-in to your domain, as in oidc_require = \
          [\"hd=example.com\"]"
@@ -154,7 +154,7 @@ impl SignInConfig {
         }
     }
 
-    /// Whether people have passwords and passkeys of their own.
+    /// Returns whether local passwords and passkeys are enabled.
     pub fn has_passwords(&self) -> bool {
         self.passwords.unwrap_or(self.oidc_client_id.is_none() && !self.ldap.is_set())
     }
@@ -191,14 +191,14 @@ mod tests {
     }
 
     #[test]
-    fn a_demo_is_for_this_machine_alone() {
+    fn demo_accounts_require_a_loopback_address() {
         let demo = SignInConfig { demo_people: vec!["alice".to_owned()], ..SignInConfig::default() };
         router("127.0.0.1:1", "i", demo.clone()).unwrap();
         assert_eq!(router("0.0.0.0:1", "i", demo), Err(SignInError::OpenDemo("0.0.0.0:1".to_owned())));
     }
 
     #[test]
-    fn only_the_companys_own_people_are_let_in() {
+    fn public_and_multi_tenant_issuers_are_refused() {
         let oidc = || SignInConfig { oidc_client_id: Some("hansard".to_owned()), ..SignInConfig::default() };
         let check = |issuer: &str| router("127.0.0.1:1", issuer, oidc());
         for good in [
@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_public_url_is_an_origin() {
+    fn public_url_must_be_a_plain_origin() {
         for (url, good) in [
             ("https://chat.example.com", true),
             ("http://localhost:7501", true),
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn people_are_told_the_name_that_they_know() {
+    fn well_known_issuers_get_their_brand_name() {
         for (issuer, name) in [
             ("https://login.microsoftonline.com/7d4c/v2.0", "Entra ID"),
             ("https://accounts.google.com", "Google"),

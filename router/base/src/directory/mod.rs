@@ -27,7 +27,7 @@ use crate::conn_id::ConnId;
 use crate::principal::Principal;
 use crate::{reason, refuse};
 
-/// The router's one directory.
+/// A thread-safe wrapper around [`State`]. Each router has one.
 pub struct Directory {
     state: RwLock<State>,
     clock: Arc<dyn Clock>,
@@ -84,7 +84,7 @@ impl Directory {
         self.read().replicas(target)
     }
 
-    /// How often a target's shard was rescued.
+    /// Returns how many forced failovers the target's shard has had.
     pub fn rescues(&self, target: Target) -> u64 {
         self.read().rescues(target)
     }
@@ -114,55 +114,55 @@ impl Directory {
         self.read().nodes_at(site)
     }
 
-    /// The cluster's id, and those that it had before it was restored.
+    /// Returns the cluster's id, and its previous ids from before restores.
     ///
     /// # Errors
-    /// When no node has been reached yet.
+    /// Fails if no node has been reached yet.
     pub fn cluster(&self) -> Result<(ClusterId, Vec<ClusterId>), Status> {
         let unknown =
             || refuse::unavailable(reason::DIRECTORY_STALE, "this router has not connected to the cluster yet");
         self.read().cluster().cloned().ok_or_else(unknown)
     }
 
-    /// Whether the cluster was founded for load tests. That is known before anybody is admitted.
+    /// Returns whether the cluster was bootstrapped for load tests. This is known before any client is admitted.
     pub fn is_for_load_tests(&self) -> bool {
         self.read().for_load_tests
     }
 
-    /// The active feature level, or 0 if no node has reported it. Nodes up to release 0.3 do not.
+    /// Returns the active feature level, or 0 if no node has reported it. Nodes up to release 0.3 do not report it.
     pub fn feature_level(&self) -> u64 {
         self.read().feature_level
     }
 
-    /// How many shards there are, without meta.
+    /// Returns the number of shards, excluding `meta`.
     pub fn shards(&self) -> usize {
         self.read().shards()
     }
 
-    /// The nodes of the placement.
+    /// Returns the nodes listed in the placement.
     pub(crate) fn nodes(&self) -> Vec<edge::NodeInfo> {
         self.read().nodes().to_vec()
     }
 
-    /// Addresses of the nodes.
+    /// Returns the addresses of all nodes.
     pub fn addresses(&self) -> Vec<String> {
         self.read().nodes().iter().map(|node| node.address.clone()).collect()
     }
 
-    /// What the router at this site and gRPC address tells its clients of the routers.
+    /// Returns the alternate gRPC routers that the router at `site` and address `own` advertises to its clients.
     pub fn alternates(&self, site: &str, own: &str) -> Alternates {
         self.read().routers.alternates(site, own)
     }
 
-    /// The same for WebSocket.
+    /// Like [`Self::alternates`], for WebSocket.
     pub fn ws_alternates(&self, site: &str, own: &str) -> Alternates {
         self.read().ws_routers.alternates(site, own)
     }
 
-    /// Whether people may be admitted.
+    /// Checks that clients may be admitted.
     ///
     /// # Errors
-    /// When news of revocations is too old.
+    /// Fails if the last revocation update is too old, or if the isolated office's lease has expired.
     pub fn check_fresh(&self) -> Result<(), Status> {
         if self.read().admits(&*self.clock) {
             return Ok(());
@@ -192,17 +192,17 @@ impl Directory {
         self.read().deferring(&*self.clock)
     }
 
-    /// The epoch below which the office has ended a person's sessions by itself.
+    /// Returns the epoch below which the office revoked a user's sessions while it was isolated.
     pub fn office_epoch(&self, person: PersonId) -> u64 {
         self.read().office.epoch_of(person)
     }
 
-    /// Whether the office has ended a token or a credential by itself.
+    /// Returns whether the office revoked this token or credential while it was isolated.
     pub fn office_has_revoked(&self, token_id: &str) -> bool {
         self.read().office.has_revoked(token_id)
     }
 
-    /// Whether sessions must be closed.
+    /// Returns whether the directory is so stale that all sessions must be closed.
     pub fn is_dead(&self) -> bool {
         self.read().is_dead(&*self.clock)
     }

@@ -1,5 +1,5 @@
-//! What a router knows of its office while that is cut off from `meta`: until when it goes on, and what it has revoked
-//! by itself. All of it is the word of the quorum of the office's first shard.
+//! A router's view of its office while the office is isolated from `meta`: the remaining lease, and the revocations
+//! made locally. All of this state is confirmed by the quorum of the office's first shard.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -12,28 +12,28 @@ use super::revoked::Revoked;
 use super::state::Changes;
 use crate::limits::{DIRECTORY_DEAD, DIRECTORY_STALE};
 
-/// An office that goes on alone.
+/// The status of an isolated office that is running on its lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OfficeAlone {
-    /// Its first shard, whose leader answers in `meta`'s place.
+    /// The office's first shard, whose leader stands in for `meta`.
     pub shard: ShardId,
-    /// Since when, microseconds UTC.
+    /// When the isolation began, in microseconds UTC.
     pub since_us: i64,
-    /// What is left of its lease.
+    /// The remaining time of the lease.
     pub left: Duration,
-    /// Until when people may sign in, microseconds UTC.
+    /// The time until which users may sign in, in microseconds UTC.
     pub sign_in_until_us: i64,
 }
 
 /// The office's part of the directory.
 #[derive(Debug, Default)]
 pub(super) struct OfficeState {
-    /// The newest word that the office is alone, and when it came. It is kept until this router hears of `meta`,
-    /// which may be a moment after the nodes do.
+    /// The latest report that the office is isolated, and when it arrived. It is kept until this router reaches `meta`
+    /// again, which may be slightly after the nodes do.
     alone: Option<(OfficeAlone, Moment)>,
-    /// The first shard, and when its leader last spoke: commands may wait there.
+    /// The office's first shard, which may hold commands deferred for `meta`, and when its leader last sent an update.
     spoke: Option<(ShardId, Moment)>,
-    /// The shard that has told the revocations, and when they last changed.
+    /// The shard that sent the revocation list, and when the list last changed.
     listed: Option<(ShardId, i64)>,
     tokens: HashSet<String>,
     people: HashMap<PersonId, Revoked>,
@@ -50,12 +50,12 @@ impl OfficeState {
         }
     }
 
-    /// `meta` has confirmed the directory.
+    /// Ends the isolation, because `meta` has confirmed the directory.
     pub(super) fn hear_meta(&mut self) {
         self.alone = None;
     }
 
-    /// Takes the list in the place of the one before, unless that is as new.
+    /// Replaces the office's revocation list, unless the current list is at least as new.
     pub(super) fn replace(&mut self, list: edge::OfficeRevocations, clock: &dyn Clock, changes: &mut Changes) {
         let Ok(shard) = ShardId::from_slice(&list.shard) else { return };
         if self.listed.is_some_and(|(of, changed_us)| of == shard && changed_us >= list.changed_us) {
@@ -75,37 +75,39 @@ impl OfficeState {
                 tokens.insert(revoked.token_id);
             }
         }
-        // Sessions that were admitted with the office's epoch begin anew with meta's, which may count otherwise.
+        // Sessions that were admitted with the office's epoch must reconnect to get `meta`'s epoch, which may differ.
         let passed_on = self.people.keys().filter(|person| !people.contains_key(*person));
         changes.renewed.extend(passed_on.map(|person| (*person, u64::MAX)));
         (self.listed, self.tokens, self.people) = (Some((shard, list.changed_us)), tokens, people);
     }
 
-    /// Forgets the list of a shard that is no office's any more: its leader tells nobody when the list is passed on.
+    /// Discards the state if its shard no longer has a home office. Such a shard's leader does not announce when it has
+    /// forwarded its revocations to `meta`.
     pub(super) fn keep_if(&mut self, has_home: impl Fn(ShardId) -> bool) {
         if self.listed.is_some_and(|(shard, _)| !has_home(shard)) {
             *self = Self::default();
         }
     }
 
-    /// How the office stands, if its word is fresh enough to admit people by, and its lease runs.
+    /// Returns the isolation status, if the lease is still running and the last report is fresh enough to admit
+    /// clients.
     pub(super) fn alone(&self, clock: &dyn Clock) -> Option<OfficeAlone> {
         let (alone, told) = self.alone?;
         let age = told.elapsed(clock);
         (age < DIRECTORY_STALE.min(alone.left)).then(|| OfficeAlone { left: alone.left - age, ..alone })
     }
 
-    /// Whether sessions may stay open by the office's word; `None` if there is none.
+    /// Returns whether the office's last isolation report lets sessions stay open, or `None` if there is no report.
     pub(super) fn keeps_sessions(&self, clock: &dyn Clock) -> Option<bool> {
         self.alone.map(|(alone, told)| told.uptime_elapsed(clock) < DIRECTORY_DEAD && told.elapsed(clock) < alone.left)
     }
 
-    /// Whether the lease has ended, and nothing was heard of the office since.
+    /// Returns whether the lease has expired, with no update from the office since.
     pub(super) fn is_over(&self, clock: &dyn Clock) -> bool {
         self.alone.is_some_and(|(alone, told)| alone.left < DIRECTORY_STALE && told.elapsed(clock) >= alone.left)
     }
 
-    /// The shard that may have sessions which `meta` has not.
+    /// Returns the shard that may hold sessions which `meta` does not know yet.
     pub(super) fn deferring(&self, clock: &dyn Clock) -> Option<ShardId> {
         self.spoke.filter(|(_, told)| told.elapsed(clock) < DIRECTORY_STALE).map(|(shard, _)| shard)
     }

@@ -9,7 +9,7 @@ const SECOND: i64 = 1_000_000;
 const HERE: ShardId = ShardId::from_bytes([1; 16]);
 const ANN: PersonId = PersonId::from_bytes([7; 16]);
 
-/// A router that has started during a cut: it knows where shards are, and has no word of `meta`'s.
+/// Returns the state of a router that started during a partition: it knows the placement, but has never reached `meta`.
 fn started() -> (State, ManualClock) {
     let (mut state, clock) = (State::default(), ManualClock::new(1_700_000_000 * SECOND));
     let place = |shard, home: &str| edge::ShardPlace { shard: bytes(shard), home: home.into(), ..Default::default() };
@@ -31,7 +31,7 @@ fn alone(left_s: u64) -> edge::Directory {
 
 // Promise lease-ends.
 #[test]
-fn sessions_last_from_metas_last_word_to_the_end_of_the_lease() {
+fn sessions_survive_isolation_until_the_lease_expires() {
     let (mut state, clock) = started();
     state.merge(fresh(), &clock);
     for second in 1..=110 {
@@ -46,7 +46,7 @@ fn sessions_last_from_metas_last_word_to_the_end_of_the_lease() {
 
 // Promise revoked-within-a-second.
 #[test]
-fn a_lease_is_worth_nothing_without_news_of_the_offices_quorum() {
+fn lease_requires_recent_updates_from_the_office_quorum() {
     let (mut state, clock) = started();
     assert!(!state.admits(&clock));
     state.merge(alone(3_600), &clock);
@@ -58,13 +58,13 @@ fn a_lease_is_worth_nothing_without_news_of_the_offices_quorum() {
 }
 
 #[test]
-fn calls_stay_in_the_office_until_meta_is_heard() {
+fn calls_stay_in_the_office_until_meta_is_reachable() {
     let (mut state, clock) = started();
     let leader = |state: &State, target| state.route_now(target, &clock).map(|route| route.unwrap().leader).ok();
     state.merge(alone(3_600), &clock);
     let targets = [Target::Meta, Target::Ordinal(0), Target::Ordinal(1)];
     assert_eq!(targets.map(|target| leader(&state, target)), [Some(Some(3)), Some(Some(3)), None]);
-    // The nodes are back a moment before the router is.
+    // The nodes reach `meta` again slightly before the router does.
     state.merge(alone(0), &clock);
     assert!(state.admits(&clock) && !state.is_dead(&clock));
     state.merge(fresh(), &clock);
@@ -73,7 +73,7 @@ fn calls_stay_in_the_office_until_meta_is_heard() {
 
 // Promise alone-gives-nothing.
 #[test]
-fn the_offices_newest_list_of_revocations_holds() {
+fn newest_office_revocation_list_wins() {
     let (mut state, clock) = started();
     let list = |changed_us, revoked: &[edge::Revocation]| {
         let list = edge::OfficeRevocations { shard: bytes(HERE), changed_us, revoked: revoked.to_vec() };

@@ -1,8 +1,8 @@
 //! Each linked node's latest report of the placement and of the shards' leaders.
 //!
-//! The directory only moves forward, so that a late update cannot bring back the leader of an earlier term. A cluster
-//! that was restored from a backup, however, goes on from an earlier state, and may never reach what the directory
-//! holds. These reports show that case: no linked node has confirmed the directory's state for longer than any election
+//! The directory only moves forward, so that a late update cannot bring back the leader of an earlier term. However, a
+//! cluster that was restored from a backup resumes from an earlier state, and may never catch up with the directory.
+//! These reports detect that case: no linked node has confirmed the directory's state for longer than any election
 //! takes.
 
 use std::collections::HashMap;
@@ -16,7 +16,7 @@ use crate::conn_id::ConnId;
 #[derive(Debug, Default)]
 pub(super) struct NodeReports(HashMap<ConnId, NodeReport>);
 
-/// What one node has reported.
+/// One node's latest report.
 #[derive(Debug, Default)]
 struct NodeReport {
     revision: u64,

@@ -1,10 +1,10 @@
-//! The time up to which a person's tokens are revoked.
+//! The time up to which a user's tokens are revoked.
 
 use hansard_runtime::{Clock, Moment};
 
 use crate::limits::TOKEN_LEEWAY_S;
 
-/// The latest known revocation of one person's tokens.
+/// The latest known revocation of one user's tokens.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Revoked {
     not_before_s: i64,
@@ -28,7 +28,7 @@ impl Revoked {
         news
     }
 
-    /// How often the person's tokens were revoked.
+    /// Returns how many times the user's tokens have been revoked.
     pub(super) fn epoch(&self) -> u64 {
         self.epoch
     }

@@ -1,31 +1,32 @@
-//! Where clients reach the cluster's routers, and at which sites these stand.
+//! The client-facing addresses of the cluster's routers, and their sites.
 
 use hansard_proto::cluster::v1 as edge;
 use hansard_proto::v1::RouterAddress;
 
-/// What a client is told of the routers.
+/// The alternate routers that are advertised to a client.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Alternates {
-    /// The addresses of other routers, those of the own site first.
+    /// The addresses of other routers, starting with those at this router's site.
     pub urls: Vec<String>,
-    /// The addresses that lead to one site, the own site's first; none unless there are several sites.
+    /// The addresses that each lead to a single site, starting with this router's site. Empty unless there are several
+    /// sites.
     pub by_site: Vec<RouterAddress>,
-    /// The site of the router that tells; empty without `by_site`.
+    /// This router's site. Empty unless routers at several sites are known.
     pub site: String,
 }
 
-/// The routers' addresses for one carrier.
+/// The routers' addresses for one transport.
 #[derive(Debug, Default)]
 pub(super) struct RouterList {
     urls: Vec<String>,
-    /// Each with whether several routers share it, as behind a load balancer.
+    /// Each address, and whether several routers share it, for example behind a load balancer.
     by_site: Vec<(RouterAddress, bool)>,
     /// See [`RouterList::update`].
     unreachable: Vec<String>,
 }
 
 impl RouterList {
-    /// `routers` is empty from a node of an earlier release; `url_of` picks the carrier's address.
+    /// `routers` is empty if the node runs an earlier release. `url_of` selects a router's address for this transport.
     pub(super) fn new(
         urls: Vec<String>,
         routers: &[edge::LinkedRouter],
@@ -60,8 +61,8 @@ impl RouterList {
         *self = newer;
     }
 
-    /// What the router at this site and address tells its clients. Where there are several sites, its own address is
-    /// among the alternates if other routers share it: else a client would leave the site when one router stops.
+    /// Returns the alternates that the router at `site` and address `own` advertises. With several sites, its own
+    /// address is included if other routers share it. Otherwise a client would leave the site when one router stops.
     pub(super) fn alternates(&self, site: &str, own: &str) -> Alternates {
         let find = |url: &str| self.by_site.iter().find(|(router, _)| router.url == url);
         let is_other = |url: &&String| *url != own || find(own).is_some_and(|(_, shared)| *shared);
@@ -96,17 +97,17 @@ mod tests {
     }
 
     #[test]
-    fn the_own_site_comes_first() {
+    fn routers_of_the_local_site_are_listed_first() {
         let routers = list(&[("denver", "a"), ("boston", "b"), ("boston", "c"), ("denver", "a")]);
         let told = routers.alternates("boston", "b");
         let by_site: Vec<_> = told.by_site.iter().map(|router| format!("{} {}", router.site, router.url)).collect();
         assert_eq!(by_site, ["boston b", "boston c", "denver a"]);
         assert_eq!((told.urls, told.site.as_str()), (vec!["c".to_owned(), "a".to_owned()], "boston"));
-        assert_eq!(routers.alternates("denver", "a").urls, ["a", "b", "c"], "its neighbour has the same address");
+        assert_eq!(routers.alternates("denver", "a").urls, ["a", "b", "c"], "another router shares this address");
     }
 
     #[test]
-    fn an_isolated_office_still_names_the_routers_of_other_sites() {
+    fn isolated_office_still_advertises_routers_of_other_sites() {
         let mut routers = list(&[("denver", "a"), ("boston", "b"), ("boston", "c")]);
         routers.update(list(&[("boston", "b")]), true);
         routers.update(list(&[("boston", "b"), ("boston", "d")]), true);
@@ -117,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn sites_are_told_only_where_a_client_can_choose_between_them() {
+    fn sites_are_omitted_unless_clients_can_choose_one() {
         let plain =
             |urls: &[&str]| Alternates { urls: urls.iter().map(|url| (*url).into()).collect(), ..Default::default() };
         assert_eq!(list(&[("main", "a"), ("main", "a"), ("main", "b")]).alternates("main", "a"), plain(&["b"]));

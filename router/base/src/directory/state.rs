@@ -20,27 +20,26 @@ use crate::principal::Principal;
 /// Lower bound on the count used to schedule sweeps of expired tokens; a small set is not worth sweeping.
 const FORGET_FROM: usize = 1_024;
 
-/// For how long after `meta` has confirmed the directory a router counts as connected, whatever its office says: three
-/// heartbeats.
+/// How long after `meta` last confirmed the directory a router counts as connected, even if its office reports
+/// isolation. This is three heartbeats.
 const CONNECTED: Duration = Duration::from_millis(1_500);
 
-/// Where a call goes.
+/// The shard and node to which a call is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Route {
-    /// The shard.
     pub shard: ShardId,
-    /// Its placement's epoch as known here; 0 for meta.
+    /// The shard's placement epoch as this router knows it, or 0 for `meta`.
     pub epoch: u64,
-    /// Its leader, if one is known.
+    /// The shard's leader, if known.
     pub leader: Option<NodeId>,
 }
 
-/// What a call is about.
+/// The subject of a call, which determines its shard.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Target {
-    /// A room: the shard of its slot, unless it moved.
+    /// A room. It is on the shard of its slot, unless it was moved.
     Room(RoomId),
-    /// A person's home shard.
+    /// A user's home shard.
     Home(PersonId),
     /// A shard by its ordinal.
     Ordinal(usize),
@@ -48,35 +47,35 @@ pub enum Target {
     Meta,
 }
 
-/// What a message changed.
+/// The changes that merging a directory update caused.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// Shards that have another leader now.
+    /// The shards whose leader changed, with the new leader.
     pub leaders: Vec<(ShardId, NodeId)>,
-    /// Tokens that are revoked now.
+    /// The ids of newly revoked tokens.
     pub tokens: Vec<String>,
-    /// People whose sessions of an older epoch than this are revoked now.
+    /// Newly revoked users, each with the epoch below which their sessions are revoked.
     pub people: Vec<(PersonId, u64)>,
-    /// People whose roles have changed, though their tokens are good, with their epochs.
+    /// Users whose roles changed but whose tokens remain valid, each with their new epoch.
     pub renewed: Vec<(PersonId, u64)>,
-    /// The placement is new.
+    /// Whether the placement changed.
     pub placement: bool,
-    /// There is a newer notice.
+    /// Whether a newer notice was published.
     pub notice: bool,
 }
 
-/// Whether the current notice lets a person in.
+/// Whether the current notice admits a user.
 #[derive(Debug, PartialEq)]
 pub enum NoticeStanding {
-    /// The person has accepted it, or there is none.
+    /// The user has accepted the notice, or there is no notice.
     Free,
-    /// The person's token was issued before it was published, and is good without it until then, seconds since 1970.
+    /// The token belongs to a program and predates the notice. It is admitted until this Unix time, in seconds.
     Until(i64),
-    /// The person must accept it first.
+    /// The user must accept the notice first.
     Refused(edge::NoticeHead),
 }
 
-/// How many people's acceptances of the notice are cached. Beyond it the cache is cleared, and they are fetched again.
+/// The maximum number of cached notice acceptances. When the cache is full it is cleared, and they are fetched again.
 const ACCEPTED: usize = 100_000;
 
 /// A shard's leader.
@@ -92,9 +91,9 @@ struct Led {
 /// The merged state.
 #[derive(Debug, Default)]
 pub struct State {
-    /// Its id, and those that it had before it was restored.
+    /// The cluster's id, and its previous ids from before restores.
     cluster: Option<(ClusterId, Vec<ClusterId>)>,
-    /// A node has said that the cluster was founded for load tests, which never changes.
+    /// Whether a node has reported that the cluster was bootstrapped for load tests. This never changes.
     pub(super) for_load_tests: bool,
     /// The highest feature level that a node has reported.
     pub(super) feature_level: u64,
@@ -102,13 +101,13 @@ pub struct State {
     placement: Option<edge::Placement>,
     moved: HashMap<RoomId, usize>,
     leaders: HashMap<ShardId, Led>,
-    /// Revoked tokens, and when they expire, seconds since 1970.
+    /// The ids of revoked tokens, each with its expiry in Unix seconds.
     pub(super) tokens: HashMap<String, i64>,
     /// The size of `tokens` after the last sweep of expired ones.
     unexpired: usize,
     people: HashMap<PersonId, Revoked>,
-    /// Revocations that meta reported at login. They may be newer than the updates from links, which are what ends
-    /// sessions.
+    /// Revocations that `meta` reported at login. They may be newer than the updates from links, but only those updates
+    /// close sessions.
     logins: HashMap<PersonId, Revoked>,
     /// When a quorum of meta last confirmed this state.
     fresh: Option<Moment>,
@@ -120,7 +119,7 @@ pub struct State {
     pub(super) ws_routers: RouterList,
     /// The notice that is in force, if one was published.
     notice: Option<edge::NoticeHead>,
-    /// The notice version that each person has accepted since they were looked up.
+    /// The notice version that each user has accepted since the user was looked up.
     accepted: HashMap<PersonId, u64>,
 }
 
@@ -130,7 +129,7 @@ impl State {
         self.cluster.get_or_insert((cluster, before)).0 == cluster
     }
 
-    /// The cluster, once known: its id, and those that it had before it was restored.
+    /// Returns the cluster's id and its previous ids from before restores, once they are known.
     pub fn cluster(&self) -> Option<&(ClusterId, Vec<ClusterId>)> {
         self.cluster.as_ref()
     }
@@ -140,12 +139,12 @@ impl State {
         self.words.heard(link, message);
     }
 
-    /// A link is gone.
+    /// Drops the report of a link that has closed.
     pub fn unlinked(&mut self, link: ConnId) {
         self.words.forget(link);
     }
 
-    /// Merges a message of a link.
+    /// Merges a directory update from a link, and returns what changed.
     pub fn merge(&mut self, message: edge::Directory, clock: &dyn Clock) -> Changes {
         let mut changes = Changes::default();
         if message.fresh {
@@ -176,7 +175,7 @@ impl State {
         if let Some(notice) = message.notice
             && self.notice.as_ref().is_none_or(|known| known.version < notice.version)
         {
-            // A person may have accepted the notice before this router learned of it.
+            // A user may have accepted the notice before this router learned of it.
             self.accepted.retain(|_, accepted| *accepted >= notice.version);
             (self.notice, changes.notice) = (Some(notice), true);
         }
@@ -191,7 +190,7 @@ impl State {
         changes
     }
 
-    /// Decides whether the current notice admits a person. Reads only memory.
+    /// Decides whether the current notice admits a user. Reads only memory.
     pub fn judge(&self, who: &Principal, clock: &dyn Clock) -> NoticeStanding {
         let Some(notice) = &self.notice else { return NoticeStanding::Free };
         let accepted = who.notice.max(self.accepted.get(&who.person).copied().unwrap_or(0));
@@ -205,7 +204,7 @@ impl State {
         }
     }
 
-    /// Records that a person has accepted this version of the notice.
+    /// Records that a user has accepted this version of the notice.
     pub fn accepted(&mut self, person: PersonId, version: u64) {
         if self.accepted.len() >= ACCEPTED {
             self.accepted.clear();
@@ -213,7 +212,7 @@ impl State {
         self.accepted.insert(person, version);
     }
 
-    /// Where a call goes; `None` until a placement is known, or if there is no such shard.
+    /// Returns the route to a target, or `None` if no placement is known yet or the shard does not exist.
     pub fn route(&self, target: Target) -> Option<Route> {
         let ordinal = match target {
             Target::Meta => {
@@ -231,55 +230,56 @@ impl State {
         Some(Route { shard, epoch: place.epoch, leader: self.leader(shard) })
     }
 
-    /// Voters and observers of a target's shard; none until a placement is known, nor for meta.
+    /// Returns the voters and observers of the target's shard. The result is empty for `meta`, and until a placement is
+    /// known.
     pub(crate) fn replicas(&self, target: Target) -> Vec<NodeId> {
         let (Some(route), Some(placement)) = (self.route(target), &self.placement) else { return vec![] };
         let place = placement.shards.iter().find(|place| *place.shard == *route.shard.as_bytes());
         place.map_or_else(Vec::new, |place| [&place.voters[..], &place.observers].concat())
     }
 
-    /// How often a target's shard was rescued.
+    /// Returns how many forced failovers the target's shard has had.
     pub(crate) fn rescues(&self, target: Target) -> u64 {
         let (Some(route), Some(placement)) = (self.route(target), &self.placement) else { return 0 };
         placement.shards.iter().find(|place| *place.shard == *route.shard.as_bytes()).map_or(0, |place| place.rescues)
     }
 
-    /// Whether any shard has a home.
+    /// Returns whether any shard has a home office.
     pub(crate) fn has_homes(&self) -> bool {
         self.placement.iter().flat_map(|placement| &placement.shards).any(|place| !place.home.is_empty())
     }
 
-    /// The office where a target's shard is at home; `None` if it is spread, or not known.
+    /// Returns the home office of the target's shard, or `None` if the shard is spread or unknown.
     pub fn home_site(&self, target: Target) -> Option<&str> {
         let shard = self.route(target)?.shard;
         let place = self.placement.as_ref()?.shards.iter().find(|place| *place.shard == *shard.as_bytes())?;
         Some(place.home.as_str()).filter(|home| !home.is_empty())
     }
 
-    /// The ordinals of the shards that are at home at a site.
+    /// Returns the ordinals of the shards whose home office is `site`.
     pub fn shards_at(&self, site: &str) -> Vec<usize> {
         let places = self.placement.iter().flat_map(|placement| placement.shards.iter().enumerate());
         places.filter(|(_, place)| !site.is_empty() && place.home == site).map(|(ordinal, _)| ordinal).collect()
     }
 
-    /// Where new rooms and people begin.
+    /// Returns the slots in which each office creates new rooms and users.
     pub fn births(&self) -> Births {
         let Some(placement) = &self.placement else { return Births::default() };
         let homes = placement.shards.iter().map(|place| place.home.as_str());
         Births::new(homes, placement.slots.iter().map(|ordinal| *ordinal as usize))
     }
 
-    /// The nodes of a site.
+    /// Returns the ids of the nodes at `site`.
     pub(crate) fn nodes_at(&self, site: &str) -> Vec<NodeId> {
         self.nodes().iter().filter(|node| node.site == site).map(|node| node.id).collect()
     }
 
-    /// How many shards there are, without meta.
+    /// Returns the number of shards, excluding `meta`.
     pub fn shards(&self) -> usize {
         self.placement.as_ref().map_or(0, |placement| placement.shards.len())
     }
 
-    /// The nodes of the placement.
+    /// Returns the nodes listed in the placement.
     pub fn nodes(&self) -> &[edge::NodeInfo] {
         self.placement.as_ref().map_or(&[], |placement| &placement.nodes)
     }
@@ -290,28 +290,29 @@ impl State {
         self.fresh.map(|fresh| fresh.elapsed(clock))
     }
 
-    /// Whether people may be admitted.
+    /// Returns whether the state is fresh enough to admit clients.
     pub(crate) fn admits(&self, clock: &dyn Clock) -> bool {
         let is_fresh = self.age(clock).is_some_and(|age| age < DIRECTORY_STALE);
         self.placement.is_some() && (is_fresh || self.office.alone(clock).is_some())
     }
 
-    /// Whether the state is so stale that sessions must be closed. It goes by uptime, so a wall clock that jumps
-    /// forward closes none.
+    /// Returns whether the state is so stale that sessions must be closed. The age is measured in uptime, so a forward
+    /// jump of the wall clock closes no session.
     pub fn is_dead(&self, clock: &dyn Clock) -> bool {
         let by_meta = self.fresh.map(|fresh| fresh.uptime_elapsed(clock) < DIRECTORY_DEAD);
         by_meta.max(self.office.keeps_sessions(clock)) == Some(false)
     }
 
-    /// How the office stands, if this router goes by its word and not by `meta`'s.
+    /// Returns the office's isolation status, if this router currently relies on the office instead of `meta`.
     pub fn alone(&self, clock: &dyn Clock) -> Option<OfficeAlone> {
         self.office.alone(clock).filter(|_| self.age(clock).is_none_or(|age| age >= CONNECTED))
     }
 
-    /// Where a call goes now. While the office is alone, the leader of its first shard stands in for `meta`'s.
+    /// Like [`Self::route`], but takes isolation into account. While the office is isolated, the leader of its first
+    /// shard stands in for `meta`'s leader.
     ///
     /// # Errors
-    /// The office is alone, and the shard is not at home in it.
+    /// Fails if the office is isolated and is not the shard's home office.
     pub(crate) fn route_now(&self, target: Target, clock: &dyn Clock) -> Result<Option<Route>, OfficeAlone> {
         match (self.alone(clock), self.route(target)) {
             (Some(alone), Some(route)) if target == Target::Meta => {
@@ -322,7 +323,7 @@ impl State {
         }
     }
 
-    /// The office's first shard, while it may have sessions that `meta` has not.
+    /// Returns the office's first shard, while it may hold sessions that `meta` does not know yet.
     pub(crate) fn deferring(&self, clock: &dyn Clock) -> Option<Target> {
         let shard = self.office.deferring(clock)?;
         self.placement.as_ref()?.shards.iter().position(|place| *place.shard == *shard.as_bytes()).map(Target::Ordinal)
@@ -337,7 +338,8 @@ impl State {
         self.tokens.contains_key(token_id) || self.office.has_revoked(token_id)
     }
 
-    /// The second before which this person's tokens are revoked (0 if none are), and their highest known epoch.
+    /// Returns the second before which this user's tokens are revoked (0 if none are), and the user's highest known
+    /// epoch.
     pub fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
         let told = [self.people.get(&person), self.logins.get(&person), self.office.revocation_of(person)]
             .into_iter()
@@ -347,7 +349,7 @@ impl State {
         })
     }
 
-    /// Moves the revocation that meta reported at login out of `said` into the directory, where later checks find it
+    /// Moves the revocation that `meta` reported at login out of `view` into the directory, where later checks find it
     /// together with its age.
     pub(crate) fn logged_in(&mut self, said: &mut edge::PersonView, clock: &dyn Clock) {
         let Ok(person) = PersonId::from_slice(&said.person) else { return };
@@ -447,7 +449,7 @@ impl State {
         }
     }
 
-    /// Sweeps expired tokens once the set has doubled since the last sweep, which amortizes the cost of the full scan.
+    /// Sweeps expired tokens once the set has doubled since the last sweep, which amortises the cost of the full scan.
     fn forget_expired(&mut self, now_s: i64) {
         if self.tokens.len() > 2 * self.unexpired.max(FORGET_FROM) {
             self.tokens.retain(|_, expires_s| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) >= now_s);
@@ -456,13 +458,13 @@ impl State {
     }
 }
 
-/// The site at which a shard is at home.
+/// Returns a shard's home office.
 fn home_in(placement: &edge::Placement, shard: ShardId) -> Option<&str> {
     let place = placement.shards.iter().find(|place| *place.shard == *shard.as_bytes())?;
     Some(place.home.as_str()).filter(|home| !home.is_empty())
 }
 
-/// Seconds since 1970, for what ends at a date.
+/// Returns the wall-clock time in Unix seconds, for comparing with expiry times.
 fn seconds(clock: &dyn Clock) -> i64 {
     clock.now_us().div_euclid(1_000_000)
 }

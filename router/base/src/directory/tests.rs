@@ -39,7 +39,7 @@ fn message(revision: u64, placement: Option<edge::Placement>, leaders: Vec<edge:
 }
 
 #[test]
-fn rooms_are_where_their_slot_or_their_move_says() {
+fn rooms_are_routed_by_slot_unless_moved() {
     let (mut state, clock) = begin();
     let (low, high) = (RoomId::from_bytes([0; 16]), RoomId::from_bytes([0xff; 16]));
     assert_eq!(state.route(Target::Room(low)), None);
@@ -55,11 +55,11 @@ fn rooms_are_where_their_slot_or_their_move_says() {
     state.merge(message(2, Some(moved), vec![]), &clock);
     assert_eq!(state.route(Target::Room(low)).unwrap().shard, shard(2));
     state.merge(message(1, Some(placement()), vec![]), &clock);
-    assert_eq!(state.route(Target::Room(low)).unwrap().shard, shard(2), "older placements are passed over");
+    assert_eq!(state.route(Target::Room(low)).unwrap().shard, shard(2), "older placements are ignored");
 }
 
 #[test]
-fn leaders_follow_their_terms() {
+fn leader_of_the_highest_term_wins() {
     let (mut state, clock) = begin();
     let leads = |state: &State| state.route(Target::Ordinal(0)).unwrap().leader;
     state.merge(message(1, Some(placement()), vec![leader(1, 5, 77)]), &clock);
@@ -75,7 +75,7 @@ fn leaders_follow_their_terms() {
 
 // Promise revoked-within-a-second.
 #[test]
-fn revocations_come_in_parts_and_end_with_their_tokens() {
+fn revocations_merge_in_parts_and_expire_with_their_tokens() {
     let (mut state, clock) = begin();
     let person = PersonId::from_bytes([9; 16]);
     let token =
@@ -86,16 +86,16 @@ fn revocations_come_in_parts_and_end_with_their_tokens() {
     let changes = state.merge(part(vec![token("a", NOW_S + 60), by_person.clone()]), &clock);
     assert_eq!((changes.tokens, changes.people), (vec!["a".to_owned()], vec![(person, 2)]));
     assert_eq!(state.person_revoked(person, &clock), (100, 2));
-    assert!(!state.admits(&clock), "more is to come");
+    assert!(!state.admits(&clock), "the revocation list is not complete yet");
     let last = edge::Directory {
         revoked: vec![token("b", 0), token("a", NOW_S), by_person],
         ..message(1, Some(placement()), vec![])
     };
     let changes = state.merge(last, &clock);
-    assert_eq!((changes.tokens, changes.people), (vec!["b".to_owned()], vec![]), "only what is new is a change");
+    assert_eq!((changes.tokens, changes.people), (vec!["b".to_owned()], vec![]), "only new revocations are reported as changes");
     assert!(state.token_revoked("a") && state.token_revoked("b") && state.admits(&clock));
 
-    // However many are revoked over the years, those whose tokens have ended are forgotten.
+    // Revocations of expired tokens are dropped, so the set stays bounded however many tokens are revoked.
     for hour in 0..100 {
         clock.set((NOW_S + hour * 3_600) * SECOND);
         let now_s = NOW_S + hour * 3_600;
@@ -107,10 +107,10 @@ fn revocations_come_in_parts_and_end_with_their_tokens() {
     assert!(!state.token_revoked("a") && state.token_revoked("b"), "its expiry is unknown");
 }
 
-// Promise revoked-within-a-second: A router without news of revocations admits nobody after 10 s, and closes its
+// Promise revoked-within-a-second: A router without revocation updates refuses new clients after 10 s, and closes its
 // sessions after 30 s.
 #[test]
-fn a_stale_directory_admits_nobody_and_then_closes() {
+fn stale_directory_refuses_clients_then_closes_sessions() {
     let (mut state, clock) = begin();
     assert!(!state.admits(&clock) && !state.is_dead(&clock));
     state.merge(message(3, Some(placement()), vec![]), &clock);
@@ -125,15 +125,16 @@ fn a_stale_directory_admits_nobody_and_then_closes() {
     state.merge(edge::Directory { fresh: false, ..message(3, None, vec![]) }, &clock);
     assert!(!state.admits(&clock), "only a fresh directory counts");
     state.merge(message(2, None, vec![]), &clock);
-    assert!(!state.admits(&clock), "nor does one that is behind what is known");
+    assert!(!state.admits(&clock), "an update with an older revision does not count");
     state.merge(message(3, None, vec![]), &clock);
     assert!(state.admits(&clock));
 }
 
-// Promise revoked-within-a-second: A router whose machine slept admits nobody before it has news.
-/// Timers stand still while a machine sleeps or is paused; the news of revocations grow old.
+// Promise revoked-within-a-second: A router whose machine was suspended refuses new clients until it receives an
+// update.
+/// Timers stop while a machine is suspended or paused, but the revocation data still ages.
 #[test]
-fn a_router_that_slept_admits_nobody_before_it_has_news_and_a_clock_that_is_set_ends_no_session() {
+fn router_refuses_clients_after_suspend_until_next_update() {
     let (mut state, clock) = begin();
     state.merge(message(3, Some(placement()), vec![]), &clock);
     clock.set(clock.now_us() + 3_600 * SECOND);
@@ -141,12 +142,12 @@ fn a_router_that_slept_admits_nobody_before_it_has_news_and_a_clock_that_is_set_
     state.merge(message(3, None, vec![]), &clock);
     assert!(state.admits(&clock));
     clock.advance(3_600 * SECOND);
-    assert!(!state.admits(&clock) && state.is_dead(&clock), "it slept");
+    assert!(!state.admits(&clock) && state.is_dead(&clock), "the machine was suspended");
 }
 
 // Promise tokens-are-checked.
 #[test]
-fn a_revocation_of_a_time_to_come_ends_no_token_that_is_issued_after_it() {
+fn future_dated_revocation_spares_tokens_issued_after_it_arrived() {
     let (mut state, clock) = begin();
     clock.set((NOW_S + 7_200) * SECOND);
     let person = PersonId::from_bytes([9; 16]);
@@ -156,7 +157,7 @@ fn a_revocation_of_a_time_to_come_ends_no_token_that_is_issued_after_it() {
     let mut login = edge::PersonView { person: bytes(person), not_before_s, epoch: 1, ..edge::PersonView::default() };
     state.logged_in(&mut login, &clock);
     assert_eq!((login.not_before_s, state.person_revoked(person, &clock)), (0, (not_before_s, 1)));
-    // The clock, which was ahead, is set right; meanwhile a minute has passed.
+    // A minute passes, and the clock, which was ahead, is corrected.
     clock.advance(60 * SECOND);
     clock.set((NOW_S + 60) * SECOND);
     let (not_before_s, _) = state.person_revoked(person, &clock);
@@ -167,7 +168,7 @@ fn link(node: u64) -> ConnId {
     ConnId { node, generation: 1 }
 }
 
-/// What a linked node says.
+/// Delivers a directory update from a linked node.
 fn say(state: &mut State, clock: &ManualClock, node: u64, said: edge::Directory) -> Changes {
     state.heard(link(node), &said);
     state.merge(said, clock)
@@ -177,19 +178,19 @@ fn doubt(clock: &ManualClock) {
     clock.advance(DIRECTORY_DOUBT.as_micros() as i64);
 }
 
-// Promise backups-restore: Routers follow a cluster that was restored from an earlier time, but never an old leader of
-// a cluster that was not.
+// Promise backups-restore: Routers follow a cluster that was restored to an earlier state, but never a stale leader of
+// a cluster that was not restored.
 #[test]
-fn a_restored_cluster_is_believed_though_its_terms_and_revisions_went_back() {
+fn restored_cluster_is_trusted_despite_lower_terms_and_revisions() {
     let (mut state, clock) = begin();
     let mut later = placement();
     later.shards[0].epoch = 11;
     say(&mut state, &clock, 3, message(9, Some(later), vec![leader(1, 7, 3), leader(2, 7, 3)]));
     state.unlinked(link(3));
-    // Restored without the node that led last. The same term again, and a lower one.
+    // The cluster is restored without its last leader. One shard reuses the same term, and the other has a lower term.
     let restored = || message(8, Some(placement()), vec![leader(1, 7, 1), leader(2, 6, 2)]);
     let news = || message(8, None, vec![]);
-    assert_eq!(say(&mut state, &clock, 1, restored()), Changes::default(), "not yet: it may be an old leader");
+    assert_eq!(say(&mut state, &clock, 1, restored()), Changes::default(), "not adopted yet, since the leader may be stale");
     clock.advance(SECOND);
     assert_eq!(say(&mut state, &clock, 1, news()), Changes::default());
     doubt(&clock);
@@ -207,7 +208,7 @@ fn a_restored_cluster_is_believed_though_its_terms_and_revisions_went_back() {
 
 // Promise backups-restore.
 #[test]
-fn an_old_leader_is_not_believed_while_any_node_knows_the_newer_one() {
+fn stale_leader_is_ignored_while_any_node_confirms_the_newer() {
     let (mut state, clock) = begin();
     let leads = |state: &State| state.route(Target::Ordinal(0)).unwrap().leader;
     say(&mut state, &clock, 2, message(5, Some(placement()), vec![leader(1, 6, 2)]));
@@ -219,8 +220,8 @@ fn an_old_leader_is_not_believed_while_any_node_knows_the_newer_one() {
         doubt(&clock);
         assert_eq!(say(&mut state, &clock, 3, message(5, None, vec![])), Changes::default());
     }
-    assert_eq!(leads(&state), Some(2), "node 3 follows it");
-    // A moment in which nobody bears it out is an election.
+    assert_eq!(leads(&state), Some(2), "node 3 still confirms leader 2");
+    // A short period in which no node confirms the leader is just an election.
     say(&mut state, &clock, 3, message(5, None, vec![leader(2, 1, 3)]));
     clock.advance(SECOND);
     say(&mut state, &clock, 3, message(5, None, vec![leader(1, 7, 3)]));
@@ -228,7 +229,7 @@ fn an_old_leader_is_not_believed_while_any_node_knows_the_newer_one() {
 }
 
 #[test]
-fn another_cluster_is_noticed() {
+fn different_cluster_id_is_rejected() {
     let mut state = State::default();
     let (a, b) = (hansard_domain::ClusterId::from_bytes([1; 16]), hansard_domain::ClusterId::from_bytes([2; 16]));
     assert!(state.joined(a, vec![b]) && state.joined(a, vec![b]) && !state.joined(b, Vec::new()));

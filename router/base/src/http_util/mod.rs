@@ -1,4 +1,4 @@
-//! What all HTTP handlers share: reading a bounded request body, and writing JSON responses.
+//! Helpers shared by all HTTP handlers: reading a bounded request body, and writing JSON responses.
 
 pub mod body;
 pub mod response;

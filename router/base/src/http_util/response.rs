@@ -10,7 +10,7 @@ use tonic::Code;
 
 use crate::reason;
 
-/// A JSON text.
+/// Builds a JSON response that must not be cached.
 pub fn json(code: StatusCode, body: impl Into<Body>) -> Response {
     let mut answer = Response::new(body.into());
     *answer.status_mut() = code;
@@ -20,7 +20,7 @@ pub fn json(code: StatusCode, body: impl Into<Body>) -> Response {
     answer
 }
 
-/// A refusal or failure.
+/// Builds the JSON response for a refusal or failure.
 pub fn refused(refused: &Status) -> Response {
     let text = json::encode(refused).unwrap_or_else(|_| {
         // The details have a type that only newer nodes know, so they are dropped.
@@ -40,7 +40,7 @@ pub fn refused(refused: &Status) -> Response {
     answer
 }
 
-/// The HTTP code of a status: as google/rpc/code.proto has them, but for a body that is too large.
+/// Maps a status to its HTTP code as google/rpc/code.proto does, except that an oversized body gives 413.
 fn code(refused: &Status) -> StatusCode {
     if [reason::FRAME_TOO_LARGE, reason::FILE_TOO_LARGE].iter().any(|reason| status::has_reason(refused, reason)) {
         return StatusCode::PAYLOAD_TOO_LARGE;
@@ -60,7 +60,7 @@ fn code(refused: &Status) -> StatusCode {
     }
 }
 
-/// Answers 405 on paths that accept only POST.
+/// Responds with 405 on paths that accept only POST.
 pub async fn only_post() -> Response {
     (StatusCode::METHOD_NOT_ALLOWED, "This path accepts only POST requests with a JSON body.\n").into_response()
 }
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_refusal_says_by_its_head_what_generic_clients_look_for() {
+    fn refusal_sets_www_authenticate_and_retry_after_headers() {
         let missing = status::new(Code::Unauthenticated, reason::TOKEN_MISSING, "no token");
         assert_eq!(refused(&missing).headers()[WWW_AUTHENTICATE], "Bearer");
         for (wait, wanted) in [(Duration::from_millis(100), "1"), (Duration::from_secs(6), "6")] {
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn details_that_are_not_known_here_do_not_hide_the_refusal() {
+    async fn refusal_with_unknown_details_is_sent_without_them() {
         let detail = prost_types::Any { type_url: "type.googleapis.com/hansard.v9.New".into(), value: vec![] };
         let newer = Status { code: Code::NotFound as i32, message: "gone".into(), details: vec![detail] };
         let answer = refused(&newer);

@@ -20,23 +20,20 @@ use crate::own_news::OwnNews;
 /// An event that is not stored, and may be dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SoftEvent {
-    /// A person is typing.
+    /// A user is typing.
     Typing {
-        /// Where.
         room: RoomId,
-        /// Who.
         person: PersonId,
     },
-    /// Somebody's availability.
+    /// A user's availability has changed.
     Presence {
-        /// Who.
         person: PersonId,
         /// As `hansard.v1.Availability`.
         availability: i32,
-        /// When an answer can be had, seconds since 1970; 0 if not said.
+        /// When the user expects to be able to reply, in Unix seconds, or 0 if not given.
         answer_at_s: i64,
     },
-    /// Something of the person's own has changed.
+    /// The session user's own state has changed.
     Own(OwnNews),
 }
 
@@ -59,8 +56,8 @@ impl SoftEvent {
         }
     }
 
-    /// Priority when the inbox overflows; the lowest is dropped first. Typing is short-lived and presence changes
-    /// again, but own news are never resent.
+    /// Returns the priority for when the inbox overflows; the lowest is dropped first. Typing is short-lived and
+    /// presence changes again, but updates of the user's own state are never resent.
     fn rank(&self) -> u8 {
         match self {
             Self::Typing { .. } => 0,
@@ -74,26 +71,26 @@ impl SoftEvent {
 /// The router's order to close a session.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CloseOrder {
-    /// Why.
+    /// The reason for closing.
     pub status: Status,
-    /// How long the client should wait before it comes back; `None`: it should not come back with this token.
+    /// How long the client should wait before reconnecting, or `None` if it should not reconnect with this token.
     pub after: Option<std::time::Duration>,
 }
 
-/// What has arrived since the connection last emptied its inbox.
+/// Everything that has arrived since the connection last emptied its inbox.
 #[derive(Debug, Default)]
 pub struct InboxContents {
-    /// What became of proposals, by their numbers.
+    /// The outcomes of proposals, each with the proposal's number.
     pub answers: Vec<(u32, ProposalOutcome)>,
-    /// Rooms with news; each at most once between two reads of it.
+    /// The rooms with new entries. A room is listed at most once until the session reads it.
     pub news: Vec<RoomId>,
     /// Soft state, oldest first.
     pub soft: VecDeque<SoftEvent>,
-    /// The order to leave, if any.
+    /// The order to close the session, if any.
     pub order: Option<Box<CloseOrder>>,
 }
 
-/// One connection's inbox. Bounded by what the session has under way, by its follows and by [`INBOX_SIGNALS`].
+/// One connection's inbox. Its size is bounded by the session's in-flight requests, its follows and [`INBOX_SIGNALS`].
 #[derive(Debug)]
 pub struct Inbox {
     /// The session's number on this router.
@@ -104,14 +101,13 @@ pub struct Inbox {
 #[derive(Debug, Default)]
 struct State {
     left: InboxContents,
-    /// Whoever wakes the session takes this, so that it is woken once however much arrives.
+    /// Taken by the task that wakes the session, so that the session is woken only once however much arrives.
     waker: Option<Waker>,
     /// The session has called `SyncRooms`.
     syncs_rooms: bool,
 }
 
 impl Inbox {
-    /// An empty one.
     pub fn new(session: u64) -> Self {
         Self { session, state: Mutex::default() }
     }
@@ -129,7 +125,7 @@ impl Inbox {
         wake(self.lock());
     }
 
-    /// A room has news. The hub calls this once until the session has read the room.
+    /// Reports that a room has new entries. The hub does not call this again until the session has read the room.
     pub fn news(&self, room: RoomId) {
         let mut state = self.lock();
         state.left.news.push(room);
@@ -181,10 +177,10 @@ impl Inbox {
         std::mem::take(&mut self.lock().left)
     }
 
-    /// Takes what is in the inbox, and has `waker` woken when more arrives.
+    /// Takes the inbox's contents, and registers `waker` to be woken when more arrives.
     ///
-    /// While the client has no room, soft events stay here, where they are bounded and newer ones replace older ones.
-    /// Typing events are dropped then, since they would be stale on delivery.
+    /// While the client's outbound queue is full, soft events stay in the inbox, where they are bounded and newer
+    /// events replace older ones. Typing events are dropped instead, since they would be stale on delivery.
     pub fn poll(&self, waker: &Waker, has_room: bool) -> InboxContents {
         let mut state = self.lock();
         if !state.waker.as_ref().is_some_and(|registered| registered.will_wake(waker)) {
@@ -198,7 +194,7 @@ impl Inbox {
         left
     }
 
-    /// Lets go of the session's task, which has ended: the inbox may outlive it.
+    /// Drops the waker once the session's task has ended, because the inbox may outlive the task.
     pub fn abandon(&self) {
         self.lock().waker = None;
     }
@@ -208,7 +204,7 @@ impl Inbox {
     }
 }
 
-/// Wakes the session outside the lock, which it takes first thing.
+/// Wakes the session after releasing the lock, since the session takes the lock as soon as it runs.
 fn wake(mut state: MutexGuard<'_, State>) {
     let waker = state.waker.take();
     drop(state);
@@ -229,7 +225,7 @@ mod tests {
 
     // Promise presence-is-current.
     #[test]
-    fn soft_state_waits_for_a_slow_client_the_newest_of_each_kind_and_typing_does_not() {
+    fn slow_client_gets_latest_soft_events_except_typing() {
         let inbox = Inbox::new(1);
         for n in 1..=1_000 {
             inbox.soft(presence(1, n));
@@ -238,7 +234,7 @@ mod tests {
             inbox.soft(SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq: n as u64 }));
             inbox.news(ROOM);
             let left = inbox.poll(Waker::noop(), false);
-            assert!(left.soft.is_empty() && left.news == [ROOM], "only soft state waits");
+            assert!(left.soft.is_empty() && left.news == [ROOM], "only soft events are held back");
         }
         let last =
             [presence(1, 1_000), presence(2, 1_000), SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq: 1_000 })];
@@ -247,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_dropped_change_becomes_one_resync() {
+    fn dropped_updates_collapse_into_one_resync() {
         let inbox = Inbox::new(1);
         inbox.start_room_sync();
         for room in 0..=u8::MAX {
@@ -259,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn a_late_read_mark_does_not_replace_a_newer_one() {
+    fn late_read_mark_does_not_replace_a_newer_mark() {
         let inbox = Inbox::new(1);
         let mark = |seq| SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq });
         inbox.soft(mark(9));
@@ -268,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn soft_state_is_bounded() {
+    fn soft_event_queue_is_bounded() {
         let inbox = Inbox::new(1);
         for person in 0..=u8::MAX {
             inbox.soft(presence(person, 0));
@@ -278,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn typing_and_presence_displace_no_read_marks() {
+    fn typing_and_presence_do_not_evict_read_marks() {
         let inbox = Inbox::new(1);
         let mark = |room: u8| SoftEvent::Own(OwnNews::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 1 });
         let bound = u8::try_from(INBOX_SIGNALS).unwrap();
@@ -288,6 +284,6 @@ mod tests {
         let marks = (0..bound - 1).map(mark);
         assert_eq!(inbox.take().soft, marks.chain([presence(u8::MAX, 0)]).collect::<Vec<_>>());
         (0..=bound).for_each(|room| inbox.soft(mark(room)));
-        assert_eq!(inbox.take().soft, (1..=bound).map(mark).collect::<Vec<_>>(), "of read marks the oldest goes");
+        assert_eq!(inbox.take().soft, (1..=bound).map(mark).collect::<Vec<_>>(), "the oldest read mark is evicted");
     }
 }

@@ -4,27 +4,26 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 
 use crate::requests::proposal::Committed;
 
-/// Why a call over a link has no answer.
+/// Why a call over a link got no response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Lost {
-    /// It was never sent: too much waits already.
+    /// The call was never sent, because the queue is full.
     Full,
-    /// It was never sent: the link is gone.
+    /// The call was never sent, because the link is down.
     Down,
-    /// The link broke, or the shard has another leader now: whether it was carried out is unknown.
+    /// The link broke, or the shard's leader changed. The outcome is unknown.
     Unknown,
-    /// The deadline passed: whether it was carried out is unknown.
+    /// The deadline passed. The outcome is unknown.
     Late,
 }
 
-/// The result of one try of a call.
+/// The result of one attempt of a call.
 pub type CallResult = Result<Outcome, Lost>;
 
-/// What became of a session's proposal.
+/// The outcome of a session's proposal.
 #[derive(Debug)]
 pub enum ProposalOutcome {
-    /// It was committed.
     Committed(Committed),
-    /// Anything else.
+    /// Any result other than a commit.
     Otherwise(Box<CallResult>),
 }

@@ -1,4 +1,4 @@
-//! Wakes sessions when it is time to look for a sign of life. One sweep stands in for a timer in each of them.
+//! Wakes sessions when their liveness check is due. One shared sweep replaces a timer per session.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -7,10 +7,10 @@ use tokio::time::Instant;
 
 use super::Inbox;
 
-/// Sessions that are due within so many milliseconds are woken together.
+/// The width of a time slot, in milliseconds. Sessions that are due in the same slot are woken together.
 const SLOT_MS: u128 = 250;
 
-/// Who is to be woken when. A session is in it once, and one that has ended stays until its time.
+/// The schedule of wake-ups. Each session is listed once, and a closed session stays listed until it is due.
 #[derive(Debug)]
 pub struct Sweep {
     began: Instant,
@@ -24,7 +24,7 @@ impl Default for Sweep {
 }
 
 impl Sweep {
-    /// Has a session woken soon after `at`, and never before.
+    /// Schedules a session to be woken soon after `at`, and never before.
     pub fn wake_at(&self, at: Instant, inbox: &Arc<Inbox>) {
         let mut slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
         slots.entry(self.slot(at)).or_default().push(Arc::downgrade(inbox));
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_is_woken_once_and_never_early() {
+    fn session_is_woken_once_and_never_early() {
         let (sweep, inbox, wakes) = (Sweep::default(), Arc::new(Inbox::new(1)), Arc::<Wakes>::default());
         let due = Instant::now() + Duration::from_secs(20);
         sweep.wake_at(due, &inbox);

@@ -10,22 +10,20 @@ use hansard_proto::convert;
 pub struct Proposal {
     /// The request id, which stays the same across retries.
     pub request: RequestId,
-    /// The room.
     pub room: RoomId,
-    /// What to do in it.
     pub action: Action,
-    /// `domain`'s content format.
+    /// The content, encoded in the `domain` crate's format.
     pub content: Bytes,
 }
 
-/// What was committed.
+/// The result of a committed proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Committed {
     /// The entry's seq in the room, or the read mark.
     pub seq: u64,
-    /// The entry's time, microseconds UTC.
+    /// The entry's time, in microseconds UTC.
     pub time_us: i64,
-    /// The entry has no off-site copy yet.
+    /// Whether the entry has yet to reach an off-site replica.
     pub provisional: bool,
 }
 

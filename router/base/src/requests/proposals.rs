@@ -40,14 +40,14 @@ pub fn said(text: &str, people: &[String], all: bool, groups: &[String]) -> Resu
     })
 }
 
-/// Moves the read mark.
+/// Builds the proposal that moves a read mark.
 pub fn mark_read(request: &str, room: &str, seq: u64) -> Result<Proposal, Fault> {
     let (request, room) = (fields::request(request)?, fields::room(room)?);
     let seq = fields::seq("seq", seq)?;
     Ok(Proposal { request, room, action: Action::MarkRead { room, seq }, content: Bytes::new() })
 }
 
-/// Content that is only a reason; none if it is empty.
+/// Encodes content that consists only of a reason. An empty reason gives empty content.
 pub fn because(why: &str) -> Result<Bytes, Fault> {
     let reason = fields::why(why)?;
     let content = Content { reason: (!reason.is_empty()).then(|| reason.to_owned()), ..Content::default() };

@@ -1,4 +1,4 @@
-//! Finds sessions by a key, such as their person. Most keys have one session, which then needs no allocation.
+//! An index of sessions by a key, such as their user. Most keys have one session, which then needs no allocation.
 
 use std::borrow::Borrow;
 use std::collections::hash_map::Entry;
@@ -12,7 +12,7 @@ enum Numbers {
     Several(Box<BTreeSet<u64>>),
 }
 
-/// Numbers of sessions, by key.
+/// A multimap from keys to session numbers.
 #[derive(Debug)]
 pub(super) struct Index<K>(HashMap<K, Numbers>);
 

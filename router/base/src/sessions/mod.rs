@@ -1,4 +1,4 @@
-//! The registry of open sessions, indexed by person and by token so that a revocation finds them at once.
+//! The registry of open sessions, indexed by user and by token so that a revocation finds them at once.
 
 mod index;
 
@@ -19,7 +19,7 @@ use crate::principal::Principal;
 use crate::{reason, refuse};
 use index::Index;
 
-/// The number of cached rate limiters from which those not in use are periodically evicted.
+/// The number of cached rate limiters at which eviction of the unused limiters starts.
 const RATES: usize = 65_536;
 
 #[derive(Debug)]
@@ -35,7 +35,7 @@ struct State {
     by_token: Index<Arc<str>>,
     /// Sessions of bots, by the bot's owner.
     by_owner: Index<PersonId>,
-    /// When each session's token expires, seconds since 1970, soonest first.
+    /// Each session's token expiry in Unix seconds, with the session's number, soonest first.
     ends: BTreeSet<(i64, u64)>,
     rates: HashMap<PersonId, Arc<Mutex<Pace>>>,
     /// The size of `rates` after the last eviction.
@@ -62,17 +62,16 @@ impl Sessions {
         &self.rates
     }
 
-    /// A number for a new connection.
+    /// Allocates the session number for a new connection.
     pub fn number(&self) -> u64 {
         self.next.fetch_add(1, Ordering::Relaxed)
     }
 
-    /// How many there are.
+    /// Returns the number of open sessions.
     pub fn len(&self) -> usize {
         self.lock().here.len()
     }
 
-    /// Whether there are no open sessions.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -80,7 +79,7 @@ impl Sessions {
     /// Adds a session.
     ///
     /// # Errors
-    /// When there are too many, here or of this person.
+    /// Fails if the router or the user already has the maximum number of sessions.
     pub fn enter(&self, principal: Arc<Principal>, inbox: Arc<Inbox>) -> Result<(), Status> {
         let mut state = self.lock();
         let of_person = state.by_person.count(&principal.person);
@@ -108,7 +107,7 @@ impl Sessions {
         Ok(())
     }
 
-    /// Removes a session. Returns the person if that was the person's last one.
+    /// Removes a session. Returns its user if this was the user's last session.
     pub fn leave(&self, session: u64) -> Option<PersonId> {
         let mut state = self.lock();
         let here = state.here.remove(&session)?;
@@ -123,15 +122,15 @@ impl Sessions {
         state.by_person.remove(&person, session).then_some(person)
     }
 
-    /// Whether the person has a session here.
+    /// Returns whether the user has a session on this router.
     pub fn has(&self, person: PersonId) -> bool {
         self.lock().by_person.count(&person) > 0
     }
 
-    /// The person's rate limiter on this router, shared by all their sessions and calls.
+    /// Returns the user's rate limiter on this router, which is shared by all their sessions and calls.
     pub fn rate(&self, person: PersonId) -> Arc<Mutex<Pace>> {
         let mut state = self.lock();
-        // Evict only once the map has doubled since the last eviction, which amortizes the cost of the full scan.
+        // Evict only once the map has doubled since the last eviction, which amortises the cost of the full scan.
         if state.rates.len() >= RATES.max(state.active * 2) {
             state.rates.retain(|_, rate| Arc::strong_count(rate) > 1);
             state.active = state.rates.len();
@@ -140,7 +139,7 @@ impl Sessions {
         state.rates.entry(person).or_insert_with(pace).clone()
     }
 
-    /// Sends a soft event to all of a person's sessions on this router, except the session `but`.
+    /// Sends a soft event to all of a user's sessions on this router, other than the session `except`.
     pub fn tell(&self, person: PersonId, but: Option<u64>, soft: &SoftEvent) {
         let state = self.lock();
         for session in state.by_person.get(&person).filter(|session| Some(**session) != but) {
@@ -167,7 +166,7 @@ impl Sessions {
         }
     }
 
-    /// Cuts the sessions of a revoked token.
+    /// Closes the sessions of a revoked token.
     pub fn revoke_token(&self, token_id: &str) {
         let state = self.lock();
         for session in state.by_token.get(token_id) {
@@ -177,12 +176,11 @@ impl Sessions {
         }
     }
 
-    /// Closes the sessions that a person opened before `epoch`. The tokens' issue times are ignored, because the
-    /// issuer's clock may be ahead.
+    /// Closes the sessions that a user opened before `epoch`. The tokens' issue times are ignored, because the issuer's
+    /// clock may be ahead.
     pub fn revoke_person(&self, person: PersonId, epoch: u64) {
         self.end_before(person, epoch, &revoked());
-        // The person's bots must reconnect: if their owner has left, they get nothing more, and nodes tell them so
-        // then.
+        // The user's bots must reconnect. If their owner has been deactivated, the nodes then refuse them.
         let text = "the account of this bot's owner has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         let order = CloseOrder { status, after: Some(std::time::Duration::ZERO) };
@@ -194,7 +192,8 @@ impl Sessions {
         }
     }
 
-    /// Makes a person's sessions from before `epoch` reconnect with the same tokens, because their roles have changed.
+    /// Makes a user's sessions from before `epoch` reconnect with the same tokens, because the user's roles have
+    /// changed.
     pub fn renew_person(&self, person: PersonId, epoch: u64) {
         let text = "your role has changed: reconnect with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
@@ -277,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn revocations_find_their_sessions_only() {
+    fn revocation_closes_only_the_affected_sessions() {
         let sessions = Sessions::new(Rates::default(), MessageRates::default());
         let a = enter(&sessions, principal(1, "a", 0));
         let b = enter(&sessions, principal(1, "b", 1));
@@ -295,39 +294,40 @@ mod tests {
 
     // Promise tokens-are-checked.
     #[test]
-    fn a_session_ends_when_the_date_of_its_tokens_end_has_come_however_it_came() {
+    fn session_closes_when_wall_clock_passes_token_expiry() {
         let sessions = Sessions::new(Rates::default(), MessageRates::default());
         let until = |expires_s| enter(&sessions, Principal { expires_s, ..principal(1, "t", 0) });
         let (brief, long, gone) = (until(100), until(10_000), until(100));
         sessions.leave(gone.session);
         sessions.expire(99);
         assert!(brief.take().order.is_none());
-        // The machine slept for two hours, or its clock was put right.
+        // The machine was suspended for two hours, or its clock was corrected.
         sessions.expire(7_300);
-        let order = brief.take().order.expect("it is over");
+        let order = brief.take().order.expect("the token has expired");
         assert!(status::has_reason(&order.status, reason::TOKEN_EXPIRED));
         assert!(long.take().order.is_none() && gone.take().order.is_none());
-        // Told once.
+        // The close order is sent only once.
         sessions.expire(7_301);
         assert!(brief.take().order.is_none());
     }
 
     #[test]
-    fn rates_are_forgotten_now_and_then_however_many_are_active() {
+    fn idle_rate_limiters_are_evicted_and_active_are_kept() {
         let sessions = Sessions::new(Rates::default(), MessageRates::default());
         let person = |number: usize| PersonId::from_bytes((number as u128).to_be_bytes());
         let remembered = || sessions.lock().rates.len();
         let mut active: Vec<_> = (0..RATES).map(|number| sessions.rate(person(number))).collect();
         assert_eq!(remembered(), RATES);
-        // The first one that is too many has all looked at, in vain; those that come and go after it do not.
+        // The first limiter over the threshold triggers a scan that evicts nothing. The following insertions must not
+        // scan again.
         for number in RATES..RATES * 2 {
             sessions.rate(person(number));
             assert_eq!(remembered(), number + 1);
         }
         active.truncate(10);
         sessions.rate(person(RATES * 2));
-        assert_eq!(remembered(), 11, "those who are active, and the newest");
-        assert!(Arc::ptr_eq(&active[3], &sessions.rate(person(3))), "who is active keeps the same rate");
+        assert_eq!(remembered(), 11, "the active limiters and the newest remain");
+        assert!(Arc::ptr_eq(&active[3], &sessions.rate(person(3))), "an active user keeps the same limiter");
         for number in 0..RATES * 3 {
             sessions.rate(person(number));
             assert!(remembered() <= RATES);
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn people_may_have_so_many_sessions() {
+    fn session_limits_apply_per_user_and_per_router() {
         let rates = Rates { person_sessions: 1, sessions: 2, ..Rates::default() };
         let sessions = Sessions::new(rates, MessageRates::default());
         let enter = |person| sessions.enter(principal(person, "t", 0).into(), Arc::new(Inbox::new(sessions.number())));

@@ -11,7 +11,7 @@ use prost::Message;
 
 use crate::limits::{BATCH_BYTES, BATCH_ITEMS, LINK_QUEUE};
 
-/// One thing to tell a node.
+/// One item to send to a node.
 #[derive(Debug)]
 pub(super) enum Item<'a> {
     Propose(ProposeCall<'a>),
@@ -23,7 +23,7 @@ pub(super) enum Item<'a> {
 }
 
 impl Item<'_> {
-    /// The person on whose behalf the call is made; the system for any other item.
+    /// Returns the user on whose behalf a call is made, or the system user for any other item.
     pub(super) fn person(&self) -> PersonId {
         match self {
             Item::Propose(call) => call.person,
@@ -45,7 +45,7 @@ impl Item<'_> {
             Item::Watch(watch) => LinkRequest { watches: vec![watch], ..LinkRequest::default() },
             Item::Signal(signal) => LinkRequest { signals: vec![signal], ..LinkRequest::default() },
         };
-        request.encode(out).expect("a buffer that grows has room");
+        request.encode(out).expect("a growable buffer cannot run out of space");
     }
 }
 
@@ -59,14 +59,14 @@ pub(super) struct Batches {
     items: usize,
     /// The number of items in all batches.
     waiting: usize,
-    /// The open batch ends a subscription.
+    /// Whether the open batch contains an unsubscribe.
     unsubscribes: bool,
     /// Wakes the link's writer; set while it has nothing to write.
     pub(super) writer: Option<Waker>,
 }
 
 impl Batches {
-    /// Adds an item. False: too much waits already.
+    /// Adds an item. Returns false if the queue is full.
     pub(super) fn put(&mut self, item: Item<'_>) -> bool {
         if self.waiting >= LINK_QUEUE {
             return false;
@@ -83,7 +83,7 @@ impl Batches {
         true
     }
 
-    /// Adds a call that was held back, and encoded then. They are few enough to need no other bound.
+    /// Adds a call that was held back and is already encoded. Held calls are few enough to need no further bound.
     pub(super) fn put_held(&mut self, call: &[u8]) {
         if self.items >= BATCH_ITEMS || self.open.len() >= BATCH_BYTES {
             self.close();
@@ -97,7 +97,7 @@ impl Batches {
         self.waiting == 0
     }
 
-    /// The next batch.
+    /// Removes and returns the next batch.
     pub(super) fn take(&mut self) -> Option<Bytes> {
         if self.closed.is_empty() && self.items > 0 {
             self.close();
@@ -130,11 +130,11 @@ mod tests {
     }
 
     fn taken(batches: &mut Batches) -> LinkRequest {
-        LinkRequest::decode(batches.take().expect("something waits")).unwrap()
+        LinkRequest::decode(batches.take().expect("a batch is queued")).unwrap()
     }
 
     #[test]
-    fn drains_what_waits_and_keeps_the_order_of_subscriptions() {
+    fn resubscribe_after_unsubscribe_starts_a_new_batch() {
         let mut batches = Batches::default();
         for item in [subscribe(1), unsubscribe(1), subscribe(1), subscribe(2), call(1)] {
             assert!(batches.put(item));
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_is_bounded_and_so_is_what_waits() {
+    fn batch_size_and_queue_length_are_bounded() {
         let mut batches = Batches::default();
         let mut put = 0;
         while batches.put(call(put)) {
@@ -163,7 +163,7 @@ mod tests {
         let large =
             |id| Item::Call(Box::new(NodeCall { id, traceparent: "x".repeat(BATCH_BYTES / 2), ..NodeCall::default() }));
         assert!((0..4).all(|id| batches.put(large(id))));
-        assert_eq!(taken(&mut batches).calls.len(), 3, "the small one, and as many as it takes");
+        assert_eq!(taken(&mut batches).calls.len(), 3, "the small call, plus large calls until the batch is full");
         assert_eq!(taken(&mut batches).calls.len(), 2);
     }
 }
