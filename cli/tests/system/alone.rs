@@ -43,16 +43,16 @@ async fn scim_needs_approval_to_change_sign_ins_or_lock_out_operators() {
     assert_ne!(Caller::new(&cluster, "spare").id, ben.id);
 
     for _ in 0..2 {
-        let (status, told) = patch(&ann, json!({"externalId": "ann-anew"}));
+        let (status, told) = patch(&ann, json!({"externalId": "ann-new"}));
         assert!(status == 503 && told.to_string().contains("hansard operator acts"), "{status} {told}");
     }
     let act = waiting(&alice, "changeSignIns");
     assert_eq!(alice.refusal("AccountService/ConfirmAct", act.clone()), "OWN_ACT");
     olga.ok("AccountService/ConfirmAct", act);
-    assert_eq!(patch(&ann, json!({"externalId": "ann-anew"})).0, 200);
-    assert_eq!(Caller::new(&cluster, "ann-anew").id, ann.id);
+    assert_eq!(patch(&ann, json!({"externalId": "ann-new"})).0, 200);
+    assert_eq!(Caller::new(&cluster, "ann-new").id, ann.id);
     let deeds = alice.ok("AuditService/ListDeeds", json!({})).to_string();
-    assert!(deeds.contains(&format!("{} signs in as ann-anew", ann.id)), "{deeds}");
+    assert!(deeds.contains(&format!("{} signs in as ann-new", ann.id)), "{deeds}");
 
     assert_eq!(patch(&otto, json!({"active": false})).0, 503);
     assert_eq!(http(&cluster, "DELETE", &format!("/scim/v2/Users/{}", otto.id), &directory, &Value::Null).0, 503);

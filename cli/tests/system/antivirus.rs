@@ -1,4 +1,5 @@
-//! Files and viruses, with the scanners that companies have: nobody opens what was not found clean, and messages go on meanwhile.
+//! Virus scanning with real scanners: no user can open a file until it is found clean, and messaging continues
+//! meanwhile.
 
 #[path = "../../../platform/antivirus/tests/servers/mod.rs"]
 mod servers;
@@ -17,11 +18,11 @@ use crate::audit::second;
 use crate::harness::{Cluster, eventually, metric};
 use servers::{Clamd, Icap, SAFE};
 
-/// Stands before a clamd: tells of other signatures when it is told to, and breaks off in the middle of files.
+/// A proxy in front of clamd that reports a configurable signature version, and can drop connections mid-file.
 struct Relay {
     address: String,
     version: Arc<AtomicU32>,
-    /// How many more files it breaks off at.
+    /// The number of files for which the proxy will still drop the connection.
     breaks: Arc<AtomicU32>,
 }
 
@@ -31,7 +32,7 @@ impl Relay {
         let address = format!("clamd://{}", listener.local_addr().unwrap());
         let (version, breaks) = (Arc::new(AtomicU32::new(27_500)), Arc::new(AtomicU32::new(0)));
         let (to, told, broken) = (clamd.address().replace("clamd://", ""), version.clone(), breaks.clone());
-        // It ends with the test's process.
+        // The thread runs until the test process exits.
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let (to, told, broken) = (to.clone(), told.clone(), broken.clone());
@@ -42,7 +43,7 @@ impl Relay {
     }
 }
 
-/// Whatever fails here looks to both sides like a scanner that fails.
+/// Proxies one connection. Any error here closes it, as a failing scanner would.
 fn relay(mut stream: TcpStream, to: &str, version: &AtomicU32, breaks: &AtomicU32) -> Option<()> {
     let mut command = [0; 10];
     stream.read_exact(&mut command[..9]).ok()?;
@@ -55,7 +56,7 @@ fn relay(mut stream: TcpStream, to: &str, version: &AtomicU32, breaks: &AtomicU3
     server.write_all(&command).ok()?;
     let (mut back, mut client) = (server.try_clone().ok()?, stream.try_clone().ok()?);
     let answering = std::thread::spawn(move || {
-        // Either side may hang up first.
+        // Either side may close the connection first.
         let _ = std::io::copy(&mut back, &mut client);
         let _ = client.shutdown(Shutdown::Both);
     });
@@ -76,12 +77,12 @@ fn relay(mut stream: TcpStream, to: &str, version: &AtomicU32, breaks: &AtomicU3
         let _ = server.shutdown(Shutdown::Both);
         return stream.shutdown(Shutdown::Both).ok();
     }
-    // As above.
+    // Either side may close the connection first.
     let _ = std::io::copy(&mut stream, &mut server);
     answering.join().ok()
 }
 
-/// What people send.
+/// A folder for the files that a test sends and downloads.
 struct Files(tempfile::TempDir, Mutex<u32>);
 
 impl Files {
@@ -95,7 +96,7 @@ impl Files {
         path
     }
 
-    /// Tries to open a file of a message.
+    /// Tries to download a message's file.
     fn open(&self, cluster: &Cluster, room: &str, seq: u64) -> Result<Vec<u8>, String> {
         let mut number = self.1.lock().unwrap();
         *number += 1;
@@ -108,7 +109,7 @@ impl Files {
     }
 }
 
-/// The files in an archive, as Python makes it.
+/// Creates a ZIP archive of `file` with Python.
 fn zip(archive: &Path, file: &Path) {
     let made = Command::new("python3").args(["-m", "zipfile", "-c"]).args([archive, file]).status().unwrap();
     assert!(made.success());
@@ -118,7 +119,7 @@ fn json(line: &str) -> Value {
     serde_json::from_str(line.trim()).unwrap()
 }
 
-/// Sends a file; the message's seq.
+/// Sends a file, and returns the message's seq.
 fn send(cluster: &Cluster, room: &str, file: &Path) -> u64 {
     let said = cluster.run("alice", 0, &["send", room, "--file", file.to_str().unwrap(), "--output", "json"]);
     let said = json(&said);
@@ -128,7 +129,7 @@ fn send(cluster: &Cluster, room: &str, file: &Path) -> u64 {
 fn cluster(scanner: &str) -> (Cluster, String) {
     let settings = ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--scanner", scanner];
     let cluster = Cluster::start(&settings);
-    // A scanner proves itself with a file as large as any can be: here that is done at once.
+    // The scanner's self-test uses a file of the maximum size, so a lower limit makes it fast.
     let settings = cluster.data().join("dev/node1.toml");
     let smaller = std::fs::read_to_string(&settings).unwrap() + "files_max_bytes = 10000000\n";
     std::fs::write(&settings, smaller).unwrap();
@@ -138,10 +139,10 @@ fn cluster(scanner: &str) -> (Cluster, String) {
     (cluster, room)
 }
 
-// Promise files-are-scanned: No virus is opened, however it is named or sent. Nor is what the scanner can't look into,
-// until a records officer who has not sent it releases it.
+// Promise files-are-scanned: No infected file can be opened, however it is named or packed. Neither can an unscannable
+// file, until a records officer other than its sender releases it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nobody_opens_a_virus_however_it_is_dressed_up() {
+async fn infected_file_cannot_be_opened_even_if_renamed_or_zipped() {
     let clamd = Clamd::start(SAFE);
     let icap = Icap::start(&clamd);
     for scanner in [clamd.socket(), icap.address("avscan")] {
@@ -151,13 +152,13 @@ async fn nobody_opens_a_virus_however_it_is_dressed_up() {
         zip(&packed, &plain);
         let viruses = [plain, report, packed].map(|file| send(&cluster, &room, &file));
         let clean = send(&cluster, &room, &clean);
-        eventually("the clean one can be opened", || {
+        eventually("the clean file can be opened", || {
             files.open(&cluster, &room, clean).is_ok_and(|content| content == b"Nothing to see.")
         })
         .await;
         for seq in viruses {
-            eventually("it is found", || {
-                files.open(&cluster, &room, seq).expect_err("nobody opens it").contains("detected a threat")
+            eventually("the threat is detected", || {
+                files.open(&cluster, &room, seq).expect_err("the file is blocked").contains("detected a threat")
             })
             .await;
         }
@@ -167,67 +168,67 @@ async fn nobody_opens_a_virus_however_it_is_dressed_up() {
         }
         let release = ["audit", "release", &room, &viruses[0].to_string(), "--reason", "it is harmless"];
         let refused = second(&cluster, &release);
-        assert!(String::from_utf8_lossy(&refused.stderr).contains("detected a threat"), "nobody opens it: {refused:?}");
+        assert!(String::from_utf8_lossy(&refused.stderr).contains("detected a threat"), "the file is blocked: {refused:?}");
     }
 }
 
 // Promise audits-are-scoped.
-// Promise files-are-scanned: Files wait for a scanner that is away, messages go on, and new signatures find what is
-// there already.
+// Promise files-are-scanned: While the scanner is unreachable, files wait and messaging continues. New signatures are
+// applied to existing files.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn files_wait_for_their_scanner_and_are_judged_again_by_new_signatures() {
+async fn files_wait_for_scanner_and_are_rescanned_with_new_signatures() {
     let mut clamd = Clamd::start(SAFE);
     let relay = Relay::start(&clamd);
     let ((cluster, room), files) = (cluster(&relay.address), Files::new());
     let figure = |name: &str| metric(&cluster.ready.nodes[0].metrics, name);
     let small = send(&cluster, &room, &files.write("small.txt", b"Small."));
-    eventually("the scanner has proved itself", || files.open(&cluster, &room, small).is_ok()).await;
+    eventually("the scanner has passed its self-test", || files.open(&cluster, &room, small).is_ok()).await;
 
-    // It is killed in the middle of each file, and then it is away.
+    // First the connection drops in the middle of each file, and then the scanner is unreachable.
     relay.breaks.store(u32::MAX, Ordering::Relaxed);
     let large = send(&cluster, &room, &files.write("large.bin", &vec![b'l'; 3_000_000]));
-    eventually("it breaks off", || relay.breaks.load(Ordering::Relaxed) < u32::MAX).await;
+    eventually("a scan is interrupted", || relay.breaks.load(Ordering::Relaxed) < u32::MAX).await;
     assert!(files.open(&cluster, &room, large).is_err());
     relay.breaks.store(0, Ordering::Relaxed);
-    eventually("it is scanned all the same", || files.open(&cluster, &room, large).is_ok()).await;
+    eventually("the scan is retried", || files.open(&cluster, &room, large).is_ok()).await;
     clamd.kill();
     let later = send(&cluster, &room, &files.write("later.txt", b"Tomorrow's virus."));
-    eventually("the wait is told", || figure("hansard_scan_waiting_messages") == 1).await;
-    assert!(files.open(&cluster, &room, later).expect_err("nobody opens it").contains("waiting for a virus scan"));
-    cluster.run("alice", 0, &["send", &room, "Messages go on."]);
+    eventually("the metric shows the waiting file", || figure("hansard_scan_waiting_messages") == 1).await;
+    assert!(files.open(&cluster, &room, later).expect_err("the file is blocked").contains("waiting for a virus scan"));
+    cluster.run("alice", 0, &["send", &room, "Messages still work."]);
     clamd.go_on();
-    eventually("it is judged", || files.open(&cluster, &room, later).is_ok()).await;
+    eventually("the file has a verdict", || files.open(&cluster, &room, later).is_ok()).await;
 
-    // What nobody knew then is known now.
+    // New signatures detect a threat in a file that was clean before.
     clamd.kill();
     clamd.learn("Tomorrow", b"Tomorrow's virus.");
     clamd.go_on();
     relay.version.store(27_501, Ordering::Relaxed);
-    eventually("it is found", || files.open(&cluster, &room, later).is_err()).await;
+    eventually("the threat is detected", || files.open(&cluster, &room, later).is_err()).await;
     assert!(files.open(&cluster, &room, large).is_ok());
 
-    // A records officer releases what no scanner can look into, and it stays so.
-    let sealed = send(&cluster, &room, &files.write("sealed.zip", &sealed_archive()));
-    eventually("it can't be looked into", || {
-        files.open(&cluster, &room, sealed).expect_err("nobody opens it").contains("cannot be scanned")
+    // A records officer releases an unscannable file, which then stays available.
+    let sealed = send(&cluster, &room, &files.write("locked.zip", &sealed_archive()));
+    eventually("the file is reported as unscannable", || {
+        files.open(&cluster, &room, sealed).expect_err("the file is blocked").contains("cannot be scanned")
     })
     .await;
     assert!(cluster.run("alice", 0, &["audit", "quarantine"]).contains("Heuristics.Encrypted.Zip"));
-    let release = ["audit", "release", &room, &sealed.to_string(), "--reason", "The sender has told us the password."];
-    assert!(!cluster.try_run("bob", 0, &release).status.success(), "he is no records officer");
+    let release = ["audit", "release", &room, &sealed.to_string(), "--reason", "The sender gave us the password."];
+    assert!(!cluster.try_run("bob", 0, &release).status.success(), "Bob is not a records officer");
     let own = cluster.try_run("alice", 0, &release);
     assert!(String::from_utf8_lossy(&own.stderr).contains("you or one of your bots sent this file"), "{own:?}");
-    assert!(files.open(&cluster, &room, sealed).is_err(), "she is the one who sent it");
+    assert!(files.open(&cluster, &room, sealed).is_err(), "the sender cannot release the file");
     let released = second(&cluster, &release);
     assert!(released.status.success(), "{released:?}");
     assert!(files.open(&cluster, &room, sealed).is_ok());
     let listed = cluster.run("alice", 0, &["audit", "quarantine"]);
-    assert!(listed.contains("later.txt") && !listed.contains("sealed.zip"), "{listed}");
+    assert!(listed.contains("later.txt") && !listed.contains("locked.zip"), "{listed}");
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
     assert!(looks.contains("the files in quarantine"), "{looks}");
 }
 
-/// An archive that says it needs a password.
+/// Returns a ZIP archive whose header marks it as password-protected.
 fn sealed_archive() -> Vec<u8> {
     let common = b"\x14\0\x01\0\0\0\0\0\x21\x5c\x12\x34\x56\x78\x20\0\0\0\x20\0\0\0\x05\0\0\0";
     let directory = [&b"PK\x01\x02\x14\0"[..], common, &[0; 14], b"a.txt"].concat();

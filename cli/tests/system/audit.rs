@@ -1,4 +1,4 @@
-//! Auditors, records officers, and the people whom they look after.
+//! The work of auditors and records officers: scopes, exports, legal holds, retention, erasure and the notice.
 
 use std::{
     io::Cursor,
@@ -21,7 +21,7 @@ use crate::{
     talk::client,
 };
 
-/// A second operator, who says yes.
+/// Runs a command as a second operator, Olga.
 pub fn second(cluster: &Cluster, args: &[&str]) -> Output {
     let token = cluster.issue(&["--subject", "olga", "--role", "operator"]);
     let mut command = hansard();
@@ -33,11 +33,11 @@ fn json(text: &str) -> Value {
     serde_json::from_str(text.lines().next().unwrap_or_default()).unwrap_or_else(|error| panic!("{error}: {text}"))
 }
 
-/// Alice asks for something that waits, and the second operator says yes.
+/// Runs a command that creates an approval request as Alice, and approves the request as the second operator.
 pub fn by_two(cluster: &Cluster, args: &[&str]) {
     let asked = json(&cluster.run("alice", 0, &[args, &["--output", "json"]].concat()));
-    let act = asked["id"].as_str().unwrap_or_else(|| panic!("{args:?} waits for nobody: {asked}"));
-    assert!(!cluster.try_run("alice", 0, &["audit", "confirm", act]).status.success(), "not by oneself");
+    let act = asked["id"].as_str().unwrap_or_else(|| panic!("{args:?} created no approval request: {asked}"));
+    assert!(!cluster.try_run("alice", 0, &["audit", "confirm", act]).status.success(), "the requester cannot approve");
     let confirmed = second(cluster, &["audit", "confirm", act]);
     assert!(confirmed.status.success(), "{}", String::from_utf8_lossy(&confirmed.stderr));
     cluster.wait_applied();
@@ -64,10 +64,10 @@ pub fn reason<T: std::fmt::Debug>(result: Result<T, ClientError>) -> String {
 }
 
 // Promise two-person-rule.
-// Promise audits-are-scoped: An auditor sees what a scope that two people agreed to covers, for a case and with a
-// reason, and each look is on record first.
+// Promise audits-are-scoped: An auditor sees only what an approved scope covers, must give a case and a reason, and
+// each access is written to the audit log first.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_auditor_sees_the_scope_and_not_an_inch_more_and_each_look_is_on_record() {
+async fn auditor_sees_only_the_scope_and_each_access_is_logged() {
     let cluster = shared();
     let ((_, fay), (gus_name, gus), (name, auditor)) =
         (somebody(cluster, "fay").await, somebody(cluster, "gus").await, somebody(cluster, "auditor").await);
@@ -84,18 +84,18 @@ async fn an_auditor_sees_the_scope_and_not_an_inch_more_and_each_look_is_on_reco
 
     let page = talk(&auditor, &case, "mail of March", &room).await.expect("in scope");
     assert_eq!((texts(&page), page.people_count), (vec!["with Gus"], 1));
-    assert!(page.gaps.iter().any(|gap| gap.reason() == GapReason::Withheld), "what was said before Gus came");
-    assert_eq!(page.to_seq, page.head_seq, "and not how the room goes on");
+    assert!(page.gaps.iter().any(|gap| gap.reason() == GapReason::Withheld), "entries before Gus joined are withheld");
+    assert_eq!(page.to_seq, page.head_seq, "the room's later length is hidden");
     assert_eq!(reason(talk(&auditor, &case, "mail of March", &other).await), "OUT_OF_SCOPE");
-    let missing = talk(&auditor, &case, "", &room).await.expect_err("no reason was said").to_string();
+    let missing = talk(&auditor, &case, "", &room).await.expect_err("a reason is required").to_string();
     assert!(missing.contains("look.reason"), "{missing}");
     let long =
         talk(&auditor, &"x".repeat(10_000), "why", &room).await.expect_err("no case has such a number").to_string();
     assert!(long.contains("look.case"), "{long}");
     let rooms = cluster.command("alice", 1, &["audit", "rooms", "--case", &case, "--reason", "all"]).output().unwrap();
-    assert!(!rooms.status.success(), "an operator has no scope by the role");
+    assert!(!rooms.status.success(), "the operator role gives no scope");
 
-    // The same over plain HTTP.
+    // The same rules apply over plain HTTP.
     let ask = |look: Value| {
         let body = json!({"room": room, "look": look});
         http(cluster, "POST", "/v1/call/AuditService/ListTalk", &cluster.token(&name), &body)
@@ -111,7 +111,7 @@ async fn an_auditor_sees_the_scope_and_not_an_inch_more_and_each_look_is_on_reco
     let refused = cluster.try_run(&name, 0, &["audit", "log"]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("NOT_RECORDS_OFFICER"));
 
-    // Who alone could set an auditor's password would see what the auditor sees.
+    // An operator who could reset an auditor's password could see everything that the auditor sees.
     let account = json!({"userName": format!("{name}@example.com"), "externalId": name});
     let (status, made) = http(cluster, "POST", "/scim/v2/Users", &provisioner(cluster), &account);
     assert_eq!((status, made["id"].as_str()), (201, Some(&auditor.person()[..])), "{made}");
@@ -122,19 +122,19 @@ async fn an_auditor_sees_the_scope_and_not_an_inch_more_and_each_look_is_on_reco
     let scopes = json(&cluster.run(&name, 0, &["audit", "scope", "list", "--case", &case, "--output", "json"]));
     cluster.run("alice", 0, &["audit", "scope", "end", scopes["id"].as_str().expect("an id")]);
     assert_eq!(reason(talk(&auditor, &case, "late", &room).await), "SCOPE_ENDED");
-    // Nor does one alone come in as anybody else.
+    // Resetting any other user's password needs a second operator's approval.
     let asked = String::from_utf8_lossy(&reset().stderr).into_owned();
     let act = asked.split("operator approve ").nth(1).and_then(|rest| rest.split(';').next());
-    let act = act.unwrap_or_else(|| panic!("it says what happens next: {asked}"));
+    let act = act.unwrap_or_else(|| panic!("the error names the approval command: {asked}"));
     assert!(second(cluster, &["operator", "approve", act]).status.success());
-    assert!(reset().status.success(), "once");
-    assert!(!reset().status.success(), "and not again");
+    assert!(reset().status.success(), "the approval allows one reset");
+    assert!(!reset().status.success(), "the approval is used up");
 }
 
-// Promise audits-are-scoped: Within the scope an auditor finds, collects and exports messages, and anybody can verify
+// Promise audits-are-scoped: An auditor can search, collect and export messages within the scope, and anyone can verify
 // the export.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_auditor_finds_collects_and_exports_what_is_in_scope_and_anybody_can_verify_it() {
+async fn auditor_exports_collected_messages_and_the_export_verifies() {
     let cluster = shared();
     let ((_, fay), (gus_name, gus), (name, _auditor)) =
         (somebody(cluster, "fay").await, somebody(cluster, "gus").await, somebody(cluster, "auditor").await);
@@ -187,7 +187,7 @@ async fn an_auditor_finds_collects_and_exports_what_is_in_scope_and_anybody_can_
     let shown = said(&run(&["audit", "collection", "show", "The offer"]));
     assert!(shown.contains(&format!("{word} offer")) && shown.contains("price"), "{shown}");
 
-    // A file that has no verdict yet is left out.
+    // Wait for the scan, because the export omits a file that has no verdict yet.
     let (token, place) = (cluster.token(&gus_name), format!("/v1/files/{room}/{plan}/1"));
     eventually("the file can be opened", || http(cluster, "GET", &place, &token, &Value::Null).0 == 200).await;
     let folders = tempfile::tempdir().unwrap();
@@ -209,7 +209,7 @@ async fn an_auditor_finds_collects_and_exports_what_is_in_scope_and_anybody_can_
     let read = reads(folder.as_ref());
     assert!(read.status.success(), "{}", said(&read));
     let mail = std::fs::read_to_string(format!("{folder}/eml/{room}/{offer:09}.eml")).unwrap();
-    assert!(mail.contains(&format!("X-Hansard-To: {}\r\n", gus.person())), "who could read it: {mail}");
+    assert!(mail.contains(&format!("X-Hansard-To: {}\r\n", gus.person())), "the e-mail lists the readers: {mail}");
     assert!(mail.contains("Subject: plans\r\n") && mail.contains("X-Hansard-Number: OFFER000001\r\n"), "{mail}");
     assert_eq!(
         std::fs::read(format!("{folder}/files/{room}/{:09}-1.pdf", plan.parse::<u64>().unwrap())).unwrap(),
@@ -240,7 +240,7 @@ async fn an_auditor_finds_collects_and_exports_what_is_in_scope_and_anybody_can_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
+async fn personal_data_export_includes_the_users_files() {
     const HELD: &[u8] = b"a plan\r\n\0\xff";
     let cluster = shared();
     let (name, fay) = somebody(cluster, "fay").await;
@@ -277,7 +277,7 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     assert!(found.status.success(), "{}", String::from_utf8_lossy(&found.stderr));
     let found = String::from_utf8(found.stdout).unwrap();
     let held: Vec<Value> = found.lines().map(|file| json(file)["held"].take()).collect();
-    assert_eq!(held, vec![data_encoding::HEXLOWER.encode(HELD); 2], "the mail and the archive of its day hold it");
+    assert_eq!(held, vec![data_encoding::HEXLOWER.encode(HELD); 2], "the e-mail and the daily archive contain the file");
     let talk = String::from_utf8(read(format!("html/{direct}.html"))).unwrap();
     assert!(talk.contains("the other half"), "{talk}");
     let first = String::from_utf8(read("html/index.html".to_owned())).unwrap();
@@ -285,19 +285,19 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     let verified = hansard().args(["audit", "verify"]).arg(&folder).output().unwrap();
     assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stderr));
 
-    // The auditors of other tests look meanwhile, and each look is a line.
+    // The high limit is needed because other tests' auditors add a line for each access.
     let log = cluster.run("alice", 0, &["audit", "log", "--limit", "10000"]);
     let listed = log.lines().find(|line| line.contains(&format!("export of the data of {name} by the worker ")));
     assert!(listed.is_some_and(|line| line.contains("  export  ")), "{log}");
 
-    // Also where she is no more, and in whichever shard.
+    // Erasure also covers rooms that the user has left, in any shard.
     let before = gus.create_room("before", "", Visibility::Public).await.expect("a room").id;
     fay.join(&before).await.expect("joined");
     fay.send(&before, "once").await.expect("sent");
     fay.leave(&before).await.expect("left");
     let request = request_id();
     let forget = ["audit", "forget", &name, "--ground", "GDPR 17(1)(b)", "--request-id", &request];
-    assert_eq!(cluster.try_run(&name, 0, &forget).status.code(), Some(3), "it is for records officers");
+    assert_eq!(cluster.try_run(&name, 0, &forget).status.code(), Some(3), "only records officers may erase");
     for _ in 0..2 {
         let told = cluster.run("alice", 0, &forget);
         assert!(told.contains("erased 2 messages in 2 rooms"), "{told}");
@@ -307,9 +307,9 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     assert_eq!(gus.history(&direct, 0, 0, 10).await.expect("a page").events.last().unwrap().text, "the other half");
 }
 
-// Promise holds-keep: A hold is stronger than retention and erasure.
+// Promise holds-keep: A legal hold overrides retention and erasure.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_hold_beats_an_erasure_and_what_is_erased_is_in_no_history_and_no_export() {
+async fn legal_hold_blocks_erasure_until_it_is_lifted() {
     let cluster = shared();
     let (_, fay) = somebody(cluster, "fay").await;
     let room = fay.create_room("clinic", "", Visibility::Private).await.expect("a room").id;
@@ -326,7 +326,7 @@ async fn a_hold_beats_an_erasure_and_what_is_erased_is_in_no_history_and_no_expo
         (json(&String::from_utf8_lossy(&ended.stdout)), ended.status.code())
     };
     let (held, code) = erase();
-    assert_eq!(code, Some(3), "nobody takes it for done");
+    assert_eq!(code, Some(3), "a blocked erasure exits with status 3");
     assert_eq!((held["erased"].as_str(), held["heldSeqs"][0].as_str()), (Some("0"), Some("2")), "{held}");
     assert_eq!(fay.history(&room, 0, 0, 10).await.expect("a page").events[1].text, "my diagnosis");
     by_two(cluster, &["audit", "hold", "lift", hold["id"].as_str().expect("an id")]);
@@ -335,7 +335,7 @@ async fn a_hold_beats_an_erasure_and_what_is_erased_is_in_no_history_and_no_expo
 
     let page = fay.history(&room, 0, 0, 10).await.expect("a page");
     assert!(page.events.iter().all(|event| !event.text.contains("diagnosis")), "{page:?}");
-    let told = page.events.last().expect("an entry that tells of it");
+    let told = page.events.last().expect("the erasure entry");
     assert_eq!((told.kind.as_str(), told.reason.as_str(), &told.gone_seqs[..]), ("erased", "GDPR 17(1)(b)", &[2][..]));
     assert!(page.gaps.iter().all(|gap| gap.reason() == GapReason::Erased) && page.gaps.len() == 2, "{:?}", page.gaps);
     let folder = tempfile::tempdir().unwrap();
@@ -351,7 +351,7 @@ async fn a_hold_beats_an_erasure_and_what_is_erased_is_in_no_history_and_no_expo
 // Promise erased-is-gone.
 // Promise holds-keep.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_older_than_its_time_is_gone_unless_a_hold_keeps_it() {
+async fn retention_erases_old_messages_unless_they_are_held() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     let fay = client(&cluster, "fay").await;
     let (room, held, orders) = (
@@ -387,7 +387,7 @@ async fn what_is_older_than_its_time_is_gone_unless_a_hold_keeps_it() {
     let asked = cluster.try_run("alice", 0, &erase);
     let told = json(&String::from_utf8_lossy(&asked.stdout));
     assert_eq!((asked.status.code(), &told["earlySeqs"]), (Some(3), &json!(["2"])), "{told}");
-    let act = told["act"]["id"].as_str().expect("it waits for a second person");
+    let act = told["act"]["id"].as_str().expect("an approval request");
     assert!(second(&cluster, &["audit", "confirm", act]).status.success());
     cluster.run("alice", 0, &erase);
     assert_eq!(fay.history(&orders, 0, 0, 10).await.expect("a page").gaps[0].reason(), GapReason::Erased);
@@ -409,19 +409,19 @@ async fn what_is_older_than_its_time_is_gone_unless_a_hold_keeps_it() {
     assert!(String::from_utf8_lossy(&locked.stdout).contains("strict minimum retention"), "{locked:?}");
 }
 
-// Promise people-are-told: Whoever has not accepted the notice is told where to.
+// Promise people-are-told: A user who has not accepted the notice is refused, with the address at which to accept it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_has_not_accepted_the_notice_is_told_where_accepts_it_and_writes() {
+async fn user_is_refused_until_the_notice_is_accepted() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "1"]);
     let room = json(&cluster.run("bob", 0, &["room", "create", "here", "--output", "json"]));
     let room = room["id"].as_str().or_else(|| room["room"]["id"].as_str()).expect("an id").to_owned();
-    assert!(cluster.run("bob", 0, &["audit", "notice", "show"]).contains("no notice"), "without one nothing is asked");
+    assert!(cluster.run("bob", 0, &["audit", "notice", "show"]).contains("no notice"), "no notice is published yet");
     let bot = json(&cluster.run("bob", 0, &["people", "bot", "robot", "--output", "json"]));
     let made = ["token", "create", "robot", "--for", bot["id"].as_str().expect("an id"), "--output", "json"];
     let robot = json(&cluster.run("bob", 0, &made))["token"].as_str().expect("a token").to_owned();
 
     let address = "https://chat.example.com/";
-    cluster.run("alice", 0, &["audit", "notice", "publish", "Talks are recorded.", "--address", address]);
+    cluster.run("alice", 0, &["audit", "notice", "publish", "Chats are recorded.", "--address", address]);
     let try_to_send = |router| cluster.try_run("bob", router, &["send", &room, "hello"]);
     let refused = |router| {
         let output = try_to_send(router);
@@ -429,7 +429,7 @@ async fn who_has_not_accepted_the_notice_is_told_where_accepts_it_and_writes() {
         !output.status.success() && said.contains("NOTICE_NOT_ACCEPTED") && said.contains(address)
     };
     for router in [0, 1] {
-        eventually("both routers have heard of it", || refused(router)).await;
+        eventually("the router enforces the notice", || refused(router)).await;
     }
     let call = |path: &str, token: &str| http(&cluster, "POST", path, token, &json!({}));
     assert_eq!(call("/v1/call/RoomService/ListRooms", &cluster.token("bob")).0, 403);

@@ -1,4 +1,4 @@
-//! Backups, and clusters that go on after the worst.
+//! Backup, restore and disaster recovery.
 
 use std::{
     collections::BTreeMap,
@@ -23,7 +23,7 @@ use crate::{
     talk::{Talk, client},
 };
 
-/// Holds what names a project.
+/// A policy that holds messages naming a project for review, and refuses orders.
 const BOOK: &str = r#"
 [[content]]
 name = "Projects"
@@ -39,7 +39,7 @@ note = "Orders go by telephone."
 
 const BY: [&str; 4] = ["--by", "Ann Smith", "--by", "Bob Jones"];
 
-/// Runs a command; what it says, or its exit code and what went wrong.
+/// Runs a command. Returns its stdout, or on failure its exit code with stdout and stderr.
 pub(crate) fn run(command: &mut Command) -> Result<String, (i32, String)> {
     let output = command.output().unwrap();
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
@@ -49,14 +49,14 @@ pub(crate) fn run(command: &mut Command) -> Result<String, (i32, String)> {
     }
 }
 
-/// `hansard backup create`, with the settings that a cluster of `hansard dev` has for workers.
+/// Runs `hansard backup create` with the worker settings of a `hansard dev` cluster.
 pub(crate) fn create(cluster: &Cluster, store: &Path) -> String {
     let mut command = hansard();
     command.args(["backup", "create", "--store"]).arg(store);
     run(command.arg("--config").arg(cluster.data().join("dev/worker.toml"))).expect("a backup")
 }
 
-/// The program where it may open few files, as many systems have it, until it asks for more: it can just begin.
+/// Returns a `hansard` command with a soft limit of 16 open files: just enough to start and raise the limit.
 fn cramped() -> Command {
     let mut command = Command::new("sh");
     command.args(["-c", r#"ulimit -Sn 16; exec "$0" "$@""#, env!("CARGO_BIN_EXE_hansard")]);
@@ -73,7 +73,7 @@ fn verify(store: &Path, scratch: &Path) -> Result<String, (i32, String)> {
     run(hansard().args(["backup", "verify", "--store"]).arg(store).arg("--scratch").arg(scratch))
 }
 
-/// A cluster whose first node is made by this; the others begin with nothing.
+/// Starts a cluster after `make` has created the first node's data folder. The other nodes start empty.
 pub(crate) fn start_from(args: &[&str], make: impl FnOnce(&Path)) -> Cluster {
     Cluster::start_in(hansard(), args, |data| {
         std::fs::create_dir_all(data).unwrap();
@@ -81,7 +81,7 @@ pub(crate) fn start_from(args: &[&str], make: impl FnOnce(&Path)) -> Cluster {
     })
 }
 
-/// All events of a room, as a person sees them.
+/// Returns all events of a room that a user can see.
 async fn history(person: &Client, room: &str) -> Vec<Event> {
     let (mut all, mut after) = (Vec::new(), 0);
     loop {
@@ -97,7 +97,7 @@ async fn history(person: &Client, room: &str) -> Vec<Event> {
     }
 }
 
-/// What waits for a reviewer.
+/// Returns the texts that are held for review.
 async fn held(cluster: &Cluster) -> Vec<String> {
     let (rita, mut texts) = (client(cluster, "rita").await, Vec::new());
     let look = Some(Look { case: "7".into(), reason: "every morning".into() });
@@ -112,7 +112,7 @@ async fn held(cluster: &Cluster) -> Vec<String> {
     }
 }
 
-/// What two people see of all their rooms.
+/// Returns the history of each of Alice's and Bob's rooms, by user and room.
 async fn all_that_is_seen(cluster: &Cluster) -> BTreeMap<(String, String), Vec<Event>> {
     let mut seen = BTreeMap::new();
     for name in ["alice", "bob"] {
@@ -125,10 +125,10 @@ async fn all_that_is_seen(cluster: &Cluster) -> BTreeMap<(String, String), Vec<E
     seen
 }
 
-// Promise backups-restore: A backup is taken while people talk, and a destroyed cluster comes back from it elsewhere:
-// nothing that was acked before is missing, doubled or reordered.
+// Promise backups-restore: A destroyed cluster is restored at other addresses from a backup taken under load. Nothing
+// that was acked before the backup is missing, duplicated or reordered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_destroyed_cluster_comes_back_from_its_backup_at_other_addresses() {
+async fn destroyed_cluster_is_restored_from_backup_at_new_addresses() {
     let folders = tempfile::tempdir().unwrap();
     let store = folders.path().join("backup");
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "2"]);
@@ -151,10 +151,10 @@ async fn a_destroyed_cluster_comes_back_from_its_backup_at_other_addresses() {
     let listed = run(hansard().args(["backup", "list", "--output", "json", "--store"]).arg(&store)).unwrap();
     assert_eq!((listed.lines().count(), listed.matches("\"full\"").count()), (3, 1), "{listed}");
     let scratch = folders.path().join("hansard-verify");
-    // As a drill leaves it that was aborted.
+    // Simulate the leftovers of an aborted verification.
     std::fs::create_dir_all(scratch.join("rebuilding/state")).unwrap();
-    assert!(verify(&store, folders.path()).expect("it is good").contains("is valid: verified"));
-    assert!(!scratch.exists(), "nothing is left of either");
+    assert!(verify(&store, folders.path()).expect("the backup is valid").contains("is valid: verified"));
+    assert!(!scratch.exists(), "the scratch folder is removed");
 
     let cluster = start_from(&["--nodes", "3", "--routers", "1"], |node| {
         let said = restore(&store, node, &[]).expect("restored");
@@ -168,17 +168,17 @@ async fn a_destroyed_cluster_comes_back_from_its_backup_at_other_addresses() {
         let (restored, same) = now[&place].split_last().expect("events");
         assert_eq!(same, before, "{place:?}");
         assert_eq!(restored.kind, "room_restored");
-        assert_eq!(restored.target_seq, before.last().unwrap().seq, "it says where the record was cut");
+        assert_eq!(restored.target_seq, before.last().unwrap().seq, "the entry names the last restored seq");
     }
 
     let (alice, bob) = (client(&cluster, "alice").await, client(&cluster, "bob").await);
-    assert_eq!(alice.open_direct(&bob.person()).await.expect("it is there").id, direct);
-    assert_ne!(alice.open_direct(&carol).await.expect("a new one").id, lost_room, "its seqs begin anew");
-    // Who has seen what is lost is told, and no seq has another meaning than it had.
+    assert_eq!(alice.open_direct(&bob.person()).await.expect("the restored DM").id, direct);
+    assert_ne!(alice.open_direct(&carol).await.expect("a new DM").id, lost_room, "a lost room's id is not reused");
+    // A client that saw the lost entries receives a gap, and no seq is reused.
     let mut follow = bob.follow(&direct, Start::After(lost)).expect("followed");
     let mut told = Vec::new();
     while told.len() < 2 {
-        match follow.next().await.expect("it goes on") {
+        match follow.next().await.expect("the follow continues") {
             Item::Gap(gap) => {
                 assert_eq!((gap.from_seq, gap.reason()), (lost + 1, GapReason::Lost));
                 told.push("gap");
@@ -202,10 +202,10 @@ async fn a_destroyed_cluster_comes_back_from_its_backup_at_other_addresses() {
     .await;
 }
 
-// Promise backups-restore: A cluster can be restored to any moment between two backups; damaged and cut backups are
-// refused by name.
+// Promise backups-restore: A cluster can be restored to any time between two backups. Damaged and truncated backups are
+// refused with an error that names the file.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
+async fn point_in_time_restore_works_and_damaged_backups_are_refused() {
     let folders = tempfile::tempdir().unwrap();
     let store = folders.path().join("backup");
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
@@ -240,7 +240,7 @@ async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
     assert_eq!(kinds, [("room_created", ""), ("message", "before"), ("message", "wanted"), ("room_restored", "")]);
     assert!(alice.send(&room, "again").await.expect("sent").seq > after);
     let held = cluster.run("alice", 0, &["audit", "hold", "list", "--output", "json"]);
-    assert!(held.contains("The cluster was restored from backup"), "holds of later may be lost: {held}");
+    assert!(held.contains("The cluster was restored from backup"), "a restore places a hold, as later holds may be lost: {held}");
     let acts = cluster.run("alice", 0, &["operator", "acts"]);
     assert!(acts.contains("refused by the cluster") && !acts.contains("takes effect"), "{acts}");
     drop((alice, cluster));
@@ -265,7 +265,7 @@ async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
             let says = [name, what, "use another backup"].iter().all(|words| why.contains(words));
             assert!(code == 1 && says, "{code}: {why}");
         }
-        assert_eq!(std::fs::read_dir(&empty).unwrap().count(), 0, "nothing is left of what was made");
+        assert_eq!(std::fs::read_dir(&empty).unwrap().count(), 0, "a failed restore leaves no files");
     }
     std::fs::write(rows, whole).unwrap();
     let lists_rows =
@@ -278,7 +278,7 @@ async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
         assert!(small.contains(" MiB free, but ") && small.contains("free up space"), "{small}");
     }
     std::fs::write(manifest, told).unwrap();
-    restore(&store, &empty, &[]).expect("an attempt that failed is in nobody's way");
+    restore(&store, &empty, &[]).expect("a failed restore does not block the next");
     let (code, why) =
         run(hansard().args(["backup", "restore", "--by", "Ann", "--by", "Ann", "--store"]).arg(&store)).unwrap_err();
     assert!(code == 2 && why.contains("two different operators"), "{why}");
@@ -286,11 +286,11 @@ async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
 
 // Promise backups-restore.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn backups_go_on_where_old_ones_cannot_be_deleted() {
+async fn backups_continue_if_expired_backups_cannot_be_deleted() {
     let folders = tempfile::tempdir().unwrap();
     let (store, log) = (folders.path().join("backup"), folders.path().join("log"));
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
-    // A folder that leads back to where it lies: nobody lists all that is there.
+    // A symlink loop makes listing this old backup fail.
     let old = store.join("20200101T000000.000Z-00000001");
     create(&cluster, &store);
     std::fs::create_dir(&old).unwrap();
@@ -305,10 +305,10 @@ async fn backups_go_on_where_old_ones_cannot_be_deleted() {
     assert!(!said().contains("backup failed"), "{}", said());
 }
 
-// Promise backups-restore: Where a chain of backups has lost an object, backups go on with a full one; none is deleted
-// by a wrong clock.
+// Promise backups-restore: If a backup chain has lost an object, the schedule takes a full backup next. A wrong clock
+// deletes no backup.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_schedule_whose_chain_has_lost_an_object_says_so_and_takes_a_full_backup() {
+async fn broken_backup_chain_triggers_a_full_backup() {
     let folders = tempfile::tempdir().unwrap();
     let (store, log) = (folders.path().join("backup"), folders.path().join("log"));
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
@@ -324,15 +324,15 @@ async fn a_schedule_whose_chain_has_lost_an_object_says_so_and_takes_a_full_back
     let is_mended = |said: String| {
         said.split_once("no longer restorable").is_some_and(|(_, then)| then.contains("backup completed"))
     };
-    eventually("it is missed, and another backup is there", || is_mended(said())).await;
+    eventually("the loss is logged and a new backup completes", || is_mended(said())).await;
     schedule.kill().await.unwrap();
     verify(&store, folders.path()).expect("the newest is good");
 }
 
-// Promise erased-is-gone: What was erased stays erased after a restore to a moment before, and so do erased texts that
-// were held for review.
+// Promise erased-is-gone: Erased messages, including those held for review, stay erased after a restore to an earlier
+// time.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
+async fn erased_messages_stay_erased_after_restoring_an_older_backup() {
     let folders = tempfile::tempdir().unwrap();
     let store = folders.path().join("backup");
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
@@ -346,7 +346,7 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     let plans = alice.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     alice.invite(&plans, &bob.person(), Role::Member).await.expect("invited");
     put_up(&cluster, BOOK);
-    eventually("the leader has heard of the book", || {
+    eventually("the leader enforces the policy", || {
         let sent = cluster.try_run("alice", 0, &["send", &plans, "an order"]);
         String::from_utf8_lossy(&sent.stderr).contains("by telephone")
     })
@@ -366,7 +366,7 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     let ground = ["--ground", "GDPR 17(1)(b)"];
     cluster.run("alice", 0, &[&["audit", "forget", "dora"][..], &ground].concat());
     cluster.run("alice", 0, &[&["audit", "erase", &room, &erased.to_string()][..], &ground].concat());
-    // Nobody erases what they said themselves.
+    // An operator cannot erase their own messages.
     let done = second(&cluster, &[&["audit", "erase", &plans, "--person", &alice.person()][..], &ground].concat());
     assert!(done.status.success(), "{}", String::from_utf8_lossy(&done.stderr));
     by_two(&cluster, &["audit", "retention", "set", "1s", "--room", &old]);
@@ -385,13 +385,13 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     let texts: Vec<(&str, &str)> = events.iter().map(|event| (&*event.kind, &*event.text)).collect();
     assert_eq!(texts, [("room_created", ""), ("message", "lunch"), ("room_restored", ""), ("erased", "")]);
     assert_eq!((&*events[3].reason, &events[3].gone_seqs[..]), ("GDPR 17(1)(b)", &[erased][..]));
-    assert_eq!(held(&cluster).await, ["falcon, says Bob"], "a text that was held is gone like others");
+    assert_eq!(held(&cluster).await, ["falcon, says Bob"], "a held message is erased too");
     let has_face = |who| !cluster.run("alice", 0, &["directory", who, "--output", "json"]).contains(r#""face":"""#);
     assert_eq!(["bob", "dora"].map(has_face), [true, false]);
     let has_title = |who| cluster.run("alice", 0, &["directory", who, "--output", "json"]).contains("Glassblower");
     assert_eq!(["bob", "dora"].map(has_title), [true, false]);
     let kept = history(&alice, &old).await;
-    assert!(kept.iter().any(|event| event.text == "not that old"), "its time may have been over by mistake: {kept:?}");
+    assert!(kept.iter().any(|event| event.text == "not that old"), "expiry is not replayed, as it may be a mistake: {kept:?}");
     let worker = cluster.data().join("dev/worker.toml");
     let export = folders.path().join("export");
     run(hansard().args(["worker", "export", "--folder"]).arg(&export).arg("--config").arg(&worker)).expect("exported");
@@ -410,22 +410,22 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     assert!(code == 3 && mixed.contains("a separate --store"), "{mixed}");
 }
 
-// Promise backups-restore: Where a quorum is lost for good, the cluster goes on from what is left, once an operator
-// accepts what is missing.
+// Promise backups-restore: After a permanent loss of quorum, the cluster is recovered from the surviving data, once an
+// operator accepts the data loss.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_goes_on_from_the_one_folder_that_is_left() {
+async fn cluster_is_recovered_from_one_surviving_data_folder() {
     let folders = tempfile::tempdir().unwrap();
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "2"]);
     let alice = client(&cluster, "alice").await;
     let room = alice.create_room("left", "", Visibility::Private).await.expect("a room").id;
-    // With two of three, each has all that is acknowledged.
+    // With one of three nodes down, each of the other two has every acked message.
     cluster.kill(cluster.ready.nodes[2].pid);
     for n in 0..20 {
         alice.send(&room, n.to_string()).await.expect("sent");
     }
     let before = history(&alice, &room).await;
     drop(alice);
-    // The power fails before anything but the logs is on the disks.
+    // Simulate a power failure while only the Raft logs are on disk.
     for node in &cluster.ready.nodes[..2] {
         cluster.kill(node.pid);
     }
@@ -445,7 +445,7 @@ async fn a_cluster_goes_on_from_the_one_folder_that_is_left() {
     let (code, small) = recover(&left[..1], &folders.path().join("none"), &[]).unwrap_err();
     assert!(code == 3 && small.contains("1 of 3") && small.contains("free up space"), "{small}");
     std::fs::remove_file(large).unwrap();
-    assert!(!folders.path().join("none").exists(), "it only tells");
+    assert!(!folders.path().join("none").exists(), "without --accept, nothing is written");
     let cluster = start_from(&["--nodes", "1", "--routers", "1"], |node| {
         let (code, told) = recover(&left[..1], node, &[]).unwrap_err();
         assert!(code == 3 && told.contains("1 of 3") && told.contains("acknowledged after"), "{told}");
@@ -458,5 +458,5 @@ async fn a_cluster_goes_on_from_the_one_folder_that_is_left() {
     let now = history(&alice, &room).await;
     assert_eq!(now[..now.len() - 1], before);
     assert_eq!(now.last().unwrap().kind, "room_restored");
-    alice.send(&room, "on").await.expect("it goes on");
+    alice.send(&room, "on").await.expect("the cluster accepts messages");
 }

@@ -1,4 +1,4 @@
-//! What comes from outside and is wrong: a clear, typed error, and nobody else is harmed.
+//! Invalid input gets a clear, typed error, and does not affect other clients.
 
 use hansard_proto::v1::{
     CreateRoomRequest, CreateRoomResponse, EditMessageRequest, EditMessageResponse, Follow, Hello, Ping,
@@ -13,22 +13,22 @@ use crate::{
 
 both! {
     // Promise bad-input-is-refused: Frames out of order are refused.
-    a_session_starts_with_hello_and_has_only_one,
+    session_requires_exactly_one_hello_as_first_frame,
     // Promise bad-input-is-refused.
-    texts_over_the_limit_and_empty_ones_are_refused_by_name,
-    // Promise bad-input-is-refused: Bad ids and names, and names that look like others, are refused.
-    bad_ids_and_names_are_refused_by_name,
+    oversized_and_empty_texts_are_refused,
+    // Promise bad-input-is-refused: Invalid ids, invalid names and look-alike names are refused.
+    invalid_ids_and_names_are_refused,
     // Promise bad-input-is-refused.
     an_unknown_room_is_refused_on_every_call,
     // Promise bad-input-is-refused.
     an_unknown_method_is_refused,
     // Promise clients-are-isolated.
-    ten_thousand_follows_are_bounded_and_harm_nobody,
+    ten_thousand_bad_follows_do_not_affect_other_users,
     // Promise bad-input-is-refused.
     an_oversized_frame_ends_only_its_session,
 }
 
-async fn a_session_starts_with_hello_and_has_only_one(over: Over) {
+async fn session_requires_exactly_one_hello_as_first_frame(over: Over) {
     let cluster = shared();
     let mut conn = Conn::open(over, &cluster.ready.routers[0]).await;
     conn.send(Up::Ping(Ping { nonce: 1 })).await;
@@ -53,7 +53,7 @@ async fn a_session_starts_with_hello_and_has_only_one(over: Over) {
     assert!(said.contains("FRAME_OUT_OF_ORDER"), "{said}");
 }
 
-async fn texts_over_the_limit_and_empty_ones_are_refused_by_name(over: Over) {
+async fn oversized_and_empty_texts_are_refused(over: Over) {
     let mut alice = Person::connect(shared(), over, 0, "alice").await;
     let room = alice.create_room("limits", Visibility::Public).await.id;
     let long = alice.send_with(&request_id(), &room, &"x".repeat(16_385)).await.unwrap_err();
@@ -67,7 +67,7 @@ async fn texts_over_the_limit_and_empty_ones_are_refused_by_name(over: Over) {
     assert_eq!(alice.say(&room, &"x".repeat(16_384)).await.seq, 2, "the limit itself is fine, and nothing was lost");
 }
 
-async fn bad_ids_and_names_are_refused_by_name(over: Over) {
+async fn invalid_ids_and_names_are_refused(over: Over) {
     let mut alice = Person::connect(shared(), over, 0, "alice").await;
     let room = alice.create_room("ids", Visibility::Public).await.id;
     for bad in ["", "xyz", "0123"] {
@@ -104,7 +104,7 @@ async fn an_unknown_method_is_refused(over: Over) {
     assert_eq!(reason(&refused.unwrap_err()), "METHOD_UNKNOWN");
 }
 
-async fn ten_thousand_follows_are_bounded_and_harm_nobody(over: Over) {
+async fn ten_thousand_bad_follows_do_not_affect_other_users(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let room = alice.create_room("crowd", Visibility::Public).await.id;
@@ -117,7 +117,7 @@ async fn ten_thousand_follows_are_bounded_and_harm_nobody(over: Over) {
     }
     let mut ended = 0;
     while ended < 10_000 {
-        match greedy.conn.recv().await.expect("the session stands") {
+        match greedy.conn.recv().await.expect("the session stays open") {
             Down::Refusal(refusal) => {
                 let why = reason(&refusal.status.expect("a status"));
                 assert!(matches!(why.as_str(), "ROOM_UNKNOWN" | "TOO_MANY_FOLLOWS" | "RATE_LIMITED"), "{why}");
@@ -139,10 +139,11 @@ async fn an_oversized_frame_ends_only_its_session(over: Over) {
     alice.say(&room, "unharmed").await;
 }
 
-// Promise bad-input-is-refused: Malformed and truncated frames, and invalid UTF-8, are refused by name.
+// Promise bad-input-is-refused: Malformed frames, truncated frames and invalid UTF-8 are refused with a specific
+// reason.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn malformed_and_truncated_websocket_messages_are_named() {
-    // No JSON, an unknown field; a truncated length-delimited field, invalid UTF-8 in a string field.
+async fn malformed_and_truncated_websocket_messages_are_refused() {
+    // Invalid JSON, an unknown field; a truncated length-delimited field, invalid UTF-8 in a string field.
     let json = ["{", r#"{"no_such_frame":{}}"#].map(|text| Raw::Text(text.to_owned()));
     let proto = [vec![0x12, 0x50, 0x0a], vec![0x12, 0x04, 0x1a, 0x02, 0xc3, 0x28]].map(Raw::Binary);
     for (over, malformed) in [(Over::WebSocketJson, json), (Over::WebSocketProto, proto)] {
@@ -158,7 +159,7 @@ async fn malformed_and_truncated_websocket_messages_are_named() {
             assert_eq!(reason(&status), "FRAME_MALFORMED");
         }
         let room = alice.create_room("still well", Visibility::Private).await.id;
-        alice.say(&room, "and the session stands").await;
+        alice.say(&room, "the session is still open").await;
     }
 }
 
@@ -218,7 +219,7 @@ fn a_directory_of_another_cluster_is_refused() {
     let log = cluster.data().join("logs/node1.log");
     let deadline = std::time::Instant::now() + PATIENCE;
     while !std::fs::read_to_string(&log).unwrap().contains("belongs to another cluster") {
-        assert!(std::time::Instant::now() < deadline, "{} says nothing of it", log.display());
+        assert!(std::time::Instant::now() < deadline, "{} does not report the wrong cluster", log.display());
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
     let _ = restart.kill();

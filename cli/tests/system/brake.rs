@@ -1,4 +1,5 @@
-//! One account does harm: what it suddenly sends to many is stopped, a flood is slowed, and an operator sees who it is, cuts it off and undoes what it did.
+//! The spam throttle: content that one account suddenly sends to many conversations is blocked, and a flood is slowed.
+//! An operator can identify the account, suspend it and delete its messages.
 
 use std::{
     io::Cursor,
@@ -13,9 +14,9 @@ use serde_json::Value;
 
 use crate::harness::{Browser, Cluster, ExtraRouter, eventually, metric, shared};
 
-/// What anybody would send to a friend.
+/// A typical phishing message.
 const LINK: &str = "Is this you in the picture? https://pictures.example/view?for=";
-/// Calls of one session under way at once.
+/// The maximum number of concurrent calls per session.
 const AT_ONCE: usize = 64;
 
 async fn sessions(cluster: &Cluster, who: &str, each: usize) -> Vec<Client> {
@@ -27,17 +28,18 @@ async fn sessions(cluster: &Cluster, who: &str, each: usize) -> Vec<Client> {
     sessions
 }
 
-/// The direct talks of somebody with so many contacts.
+/// Opens a DM with each of `contacts` users, and returns the room ids.
 async fn talks(sessions: &[Client], contacts: usize) -> Vec<String> {
     let open = |number: usize| async move {
         let client = &sessions[number % sessions.len()];
         let contact = client.resolve_person(&format!("contact-{number}")).await.expect("an id");
-        client.open_direct(&contact.id).await.expect("a talk").id
+        client.open_direct(&contact.id).await.expect("a DM").id
     };
     stream::iter((0..contacts).map(open)).buffer_unordered(AT_ONCE * sessions.len()).collect().await
 }
 
-/// Sends something to all of them over all sessions at once; the talks that got it, and why the others did not.
+/// Sends `text` to all DMs concurrently over all sessions. Returns the DMs that accepted it, and the reasons of the
+/// refusals.
 async fn spread(sessions: &[Client], talks: &[String], text: &str) -> (Vec<String>, Vec<String>) {
     let send = |(number, room): (usize, &String)| {
         let (client, room, text) = (sessions[number % sessions.len()].clone(), room.clone(), format!("{text}{number}"));
@@ -59,19 +61,19 @@ fn lines(json: &str) -> Vec<Value> {
     json.lines().map(|line| serde_json::from_str(line).expect("an object a line")).collect()
 }
 
-// Promise brake-stops-spread: What one account suddenly sends to many reaches 20 talks at most, over all routers and
-// connections; operators see it, and can let it go on.
+// Promise brake-stops-spread: Content that one account suddenly sends to many reaches at most 20 conversations, across
+// all routers and connections. Operators see the block, and can lift it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_link_that_one_account_sends_to_two_thousand_contacts_reaches_twenty_at_most() {
+async fn link_sent_to_2000_contacts_reaches_at_most_20() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
     let mallory = sessions(&cluster, "mallory", 2).await;
     let talks = talks(&mallory, 2_000).await;
     let (got, refused) = spread(&mallory, &talks, LINK).await;
-    assert!((1..=20).contains(&got.len()), "{} talks got it", got.len());
+    assert!((1..=20).contains(&got.len()), "{} DMs received the link", got.len());
     assert!(refused.iter().all(|reason| reason == "SENDING_STOPPED" || reason == "SENDING_SLOWED"), "{refused:?}");
-    // By the record, too, and whatever else is tried.
-    let more = spread(&mallory, &talks[..100], "Something else entirely, though nobody will ever read it ").await.0;
-    assert!(more.len() <= 5, "{} talks heard of something else", more.len());
+    // Other content is blocked too, and the audit log confirms the counts.
+    let more = spread(&mallory, &talks[..100], "Something else entirely, though no user will ever read it ").await.0;
+    assert!(more.len() <= 5, "{} DMs received other content", more.len());
     let sent = lines(&cluster.run("alice", 0, &["operator", "sent", "mallory", "--output", "json"]));
     let with_link = sent.iter().filter(|room| got.iter().any(|got| room["room"] == got.as_str())).count();
     assert_eq!(with_link, got.len());
@@ -80,32 +82,32 @@ async fn a_link_that_one_account_sends_to_two_thousand_contacts_reaches_twenty_a
     let stopped = cluster.run("alice", 0, &["operator", "stopped"]);
     assert!(stopped.contains("mallory") && stopped.contains("a link to pictures.example"), "{stopped}");
     let told = || cluster.ready.nodes.iter().all(|node| metric(&node.metrics, "hansard_node_accounts_stopped") == 1);
-    eventually("every node tells of it", told).await;
+    eventually("every node reports the block", told).await;
     let refused = cluster.try_run("mallory", 1, &["send", &talks[1_999], "https://pictures.example/view"]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("ask an operator"), "{refused:?}");
 
-    // It was meant.
+    // The operator decides that the messages were legitimate.
     cluster.run("alice", 0, &["operator", "release", "mallory"]);
     let goes_on =
         || cluster.try_run("mallory", 1, &["send", &talks[1_999], "https://pictures.example/view"]).status.success();
-    eventually("it goes on", goes_on).await;
-    // A bot that announces things.
+    eventually("the account can send again", goes_on).await;
+    // Raise the limit, as for an announcement bot.
     cluster.run("alice", 0, &["operator", "reach", "mallory", "5000"]);
     let all = spread(&mallory, &talks[..200], "The canteen is closed today: https://intranet.example/canteen?").await;
     assert_eq!((all.0.len(), all.1), (200, Vec::new()));
 }
 
-// Promise brake-stops-spread: A person whom an operator cuts off is out within a second, whatever the directory says,
-// and what they sent can be undone at once.
+// Promise brake-stops-spread: A suspended user is disconnected within a second, regardless of the directory, and their
+// messages can be deleted in the same step.
 // Promise audits-are-scoped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent_is_redacted() {
+async fn suspension_ends_sessions_and_deletes_the_users_messages() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "2"]);
     let mallory = sessions(&cluster, "mallory", 1).await;
     let bob = &sessions(&cluster, "bob", 1).await[0];
     let room = mallory[0].create_room("offers", "", Visibility::Public).await.expect("a room").id;
     bob.join(&room).await.expect("it is public");
-    let talk = mallory[1].open_direct(&bob.person()).await.expect("a talk").id;
+    let talk = mallory[1].open_direct(&bob.person()).await.expect("a DM").id;
     for room in [&room, &talk] {
         mallory[0].send(room, "https://pictures.example/view").await.expect("sent");
     }
@@ -125,7 +127,7 @@ async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent
     let mut seen = bob.follow(&room, Start::After(0)).expect("his room");
     let mut redaction = None;
     while redaction.is_none() {
-        if let hansard_client::Item::Event(event) = seen.next().await.expect("it goes on") {
+        if let hansard_client::Item::Event(event) = seen.next().await.expect("the follow continues") {
             assert!(!event.text.contains("pictures.example"), "{event:?}");
             redaction = (event.kind == "redaction").then_some(event);
         }
@@ -136,17 +138,17 @@ async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
     let looks: Vec<&str> = looks.lines().filter(|line| line.contains("has posted since")).collect();
     assert!(looks.iter().any(|line| line.contains("a stolen account")), "{looks:?}");
-    assert!(looks.len() < 12, "there is not one for each shard: {looks:?}");
+    assert!(looks.len() < 12, "the access is not logged once per shard: {looks:?}");
 
     cluster.run("alice", 0, &["operator", "readmit", "mallory"]);
-    // Tokens of before stay ended, of which this second's are some.
-    eventually("they come in by a new token", || cluster.try_run("mallory", 0, &["room", "list"]).status.success())
+    // Older tokens stay revoked, including those issued in the current second.
+    eventually("a new token is accepted", || cluster.try_run("mallory", 0, &["room", "list"]).status.success())
         .await;
 }
 
 // Promise brake-stops-spread.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_file_reaches_twenty_talks_at_most_whatever_it_is_called() {
+async fn same_file_under_different_names_reaches_at_most_20_dms() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
     let mallory = sessions(&cluster, "mallory", 1).await;
     let (mut got, mut refused) = (0, Vec::new());
@@ -161,10 +163,10 @@ async fn the_same_file_reaches_twenty_talks_at_most_whatever_it_is_called() {
     assert!((1..=20).contains(&got) && refused.iter().all(|why| why == "SENDING_STOPPED"), "{got} {refused:?}");
 }
 
-// Promise brake-stops-spread: Whoever writes more in a browser than people can type is slowed down, and is refused
-// nothing; operators see who it is.
+// Promise brake-stops-spread: A browser user who sends faster than a person can type is slowed down but not refused,
+// and operators can identify the user.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_floods_from_a_browser_is_slowed_and_named_to_operators() {
+async fn browser_flood_is_slowed_and_reported_to_operators() {
     let cluster = shared();
     let slow = ExtraRouter::start(cluster, &["--messages-per-second", "1"]);
     let (browser, site) = (Browser::new(), &slow.router.url);
@@ -174,16 +176,16 @@ async fn whoever_floods_from_a_browser_is_slowed_and_named_to_operators() {
     let room = carol.create_room("flood", "", Visibility::Private).await.expect("a room").id;
     let (mut sent, began) = (0_u64, Instant::now());
     while metric(&slow.router.metrics, "hansard_router_flood_messages_total") == 0 {
-        assert!(sent < 1_000, "nobody says that she floods");
+        assert!(sent < 1_000, "the flood is never detected");
         carol.send(&room, "flood").await.expect("nothing is refused");
         sent += 1;
     }
-    assert!(sent > 20, "so many may come at once");
+    assert!(sent > 20, "a burst of 20 is allowed");
     for _ in 0..2 {
-        carol.send(&room, "flood").await.expect("it only waits");
+        carol.send(&room, "flood").await.expect("the message is only delayed");
         sent += 1;
     }
-    // After those that may come at once, and the one that made her wait, each took a second.
+    // Each message took a second, except for the initial burst and the message that triggered the slowdown.
     let least = Duration::from_secs(sent - 21).saturating_sub(Duration::from_millis(100));
     assert!(began.elapsed() >= least, "{sent} messages in {:?}", began.elapsed());
 
@@ -197,5 +199,5 @@ async fn whoever_floods_from_a_browser_is_slowed_and_named_to_operators() {
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
     assert!(looks.contains("most active users since"), "{looks}");
     let refused = cluster.try_run("mallory", 0, &busiest);
-    assert!(!refused.status.success() && refused.stdout.is_empty(), "for operators alone: {refused:?}");
+    assert!(!refused.status.success() && refused.stdout.is_empty(), "only for operators: {refused:?}");
 }

@@ -1,4 +1,4 @@
-//! Somebody who calls methods by their names, as JSON over HTTP.
+//! A test client that calls API methods by name, with JSON over HTTP.
 
 use std::{
     collections::BTreeMap,
@@ -14,7 +14,7 @@ use crate::{
     people::http_at,
 };
 
-/// The methods of all services with the fields of their requests, as the protocol's files have them.
+/// Every unary method of every service, with the field definitions of its request, read from the .proto files.
 pub static METHODS: LazyLock<BTreeMap<String, String>> = LazyLock::new(methods);
 
 fn methods() -> BTreeMap<String, String> {
@@ -27,7 +27,7 @@ fn methods() -> BTreeMap<String, String> {
         for method in rest.split("\n}").next().unwrap().split("  rpc ").skip(1) {
             let (method, request) = method.split_once('(').unwrap();
             let request = request.split(')').next().unwrap();
-            // A session is no call: it carries them.
+            // Skip streaming methods.
             if let Some(fields) = text.split_once(&format!("\nmessage {request} {{")).filter(|_| !request.contains(' '))
             {
                 let fields = fields.1.split("\n}").next().unwrap().to_owned();
@@ -38,7 +38,6 @@ fn methods() -> BTreeMap<String, String> {
     found
 }
 
-/// See the module.
 pub struct Caller {
     pub id: String,
     pub router: Router,
@@ -46,17 +45,17 @@ pub struct Caller {
 }
 
 impl Caller {
-    /// Somebody who has come in at the first router.
+    /// Signs in a user at the first router.
     pub fn new(cluster: &Cluster, subject: &str) -> Caller {
         Caller::by(cluster, cluster.token(subject))
     }
 
-    /// Likewise an operator by the company's word.
+    /// Signs in a user whose token has the operator role.
     pub fn operator(cluster: &Cluster, subject: &str) -> Caller {
         Caller::by(cluster, cluster.issue(&["--subject", subject, "--role", "operator"]))
     }
 
-    /// A new bot of somebody's.
+    /// Creates a bot that belongs to `owner`.
     pub fn bot(cluster: &Cluster, owner: &str) -> Caller {
         let made = Caller::new(cluster, owner).ok("AccountService/CreateBot", json!({"name": "Notes"}));
         let token = cluster.run(owner, 0, &["token", "create", "notes", "--for", &text(&made["person"]["id"])]);
@@ -69,7 +68,7 @@ impl Caller {
         caller
     }
 
-    /// The status and all of the answer. Who is told to wait does.
+    /// Calls a method, and returns the HTTP status and the response. Retries while the call is rate limited.
     pub fn ask(&self, method: &str, mut request: Value) -> (u16, Value) {
         if METHODS[method].contains(" request_id = ") {
             request["requestId"] = request_id().into();
@@ -84,7 +83,7 @@ impl Caller {
         }
     }
 
-    /// The answer to what must be done.
+    /// Calls a method that must succeed, and returns the response.
     #[track_caller]
     pub fn ok(&self, method: &str, request: Value) -> Value {
         let (status, answer) = self.ask(method, request);
@@ -92,7 +91,7 @@ impl Caller {
         answer
     }
 
-    /// Why it is refused; empty if it is done.
+    /// Calls a method, and returns the refusal's reason, or an empty string on success.
     pub fn refusal(&self, method: &str, request: Value) -> String {
         match self.ask(method, request) {
             (200, _) => String::new(),
@@ -100,7 +99,7 @@ impl Caller {
         }
     }
 
-    /// A new room with these members besides. `visibility`: `PUBLIC` or `PRIVATE`.
+    /// Creates a room and invites `members`. `visibility` is `PUBLIC` or `PRIVATE`.
     pub fn room(&self, name: &str, visibility: &str, members: &[&Caller]) -> String {
         let request = json!({"name": name, "visibility": format!("VISIBILITY_{visibility}")});
         let room = text(&self.ok("RoomService/CreateRoom", request)["room"]["id"]);
@@ -110,26 +109,26 @@ impl Caller {
         room
     }
 
-    /// The seq of what is said.
+    /// Sends a message, and returns its seq.
     #[track_caller]
     pub fn say(&self, room: &str, said: &str) -> String {
         text(&self.ok("MessageService/SendMessage", json!({"room": room, "text": said}))["commit"]["seq"])
     }
 
-    /// Whether a room's history has these words.
+    /// Returns whether the room's history contains `words`.
     #[track_caller]
     pub fn reads(&self, room: &str, words: &str) -> bool {
         self.ok("MessageService/ListHistory", json!({"room": room})).to_string().contains(words)
     }
 }
 
-/// A value that must be a text.
+/// Returns a JSON string's value. Panics on any other type.
 #[track_caller]
 pub fn text(value: &Value) -> String {
-    value.as_str().unwrap_or_else(|| panic!("{value} is no text")).to_owned()
+    value.as_str().unwrap_or_else(|| panic!("{value} is not a string")).to_owned()
 }
 
-/// The time in so many days, as requests have it.
+/// Returns the time `days` from now, in RFC 3339 format.
 pub fn in_days(days: i64) -> String {
     (chrono::Utc::now() + chrono::Duration::days(days)).to_rfc3339_opts(chrono::SecondsFormat::Secs, true)
 }

@@ -1,4 +1,4 @@
-//! TLS towards clients, and plaintext only where nobody can listen, unless it is asked for by name.
+//! TLS between clients and routers. Plaintext is allowed only on loopback, unless it is explicitly enabled.
 
 use std::{process::Command, sync::Arc};
 
@@ -22,7 +22,7 @@ use tokio_tungstenite::tungstenite::{Message, client::IntoClientRequest};
 
 use crate::harness::{ExtraRouter, TlsRouter, hansard, shared};
 
-/// A client command as alice, to a router with a certificate.
+/// Builds a client command that runs as Alice against a TLS router.
 fn command(router: &TlsRouter, args: &[&str]) -> Command {
     let mut command = hansard();
     command.args(args).env("HANSARD_ROUTER", &router.extra.router.grpc).env("HANSARD_TOKEN", shared().token("alice"));
@@ -31,7 +31,7 @@ fn command(router: &TlsRouter, args: &[&str]) -> Command {
 
 // Promise links-are-encrypted: Clients get TLS, over gRPC and over WebSocket.
 #[test]
-fn commands_talk_to_a_router_over_tls() {
+fn cli_commands_connect_to_a_router_over_tls() {
     let router = TlsRouter::start(shared());
     let run = |args: &[&str]| {
         let output = command(&router, args).arg("--ca").arg(router.ca()).output().unwrap();
@@ -43,17 +43,17 @@ fn commands_talk_to_a_router_over_tls() {
     let room = room["id"].as_str().unwrap();
     run(&["send", room, "over an encrypted line"]);
     assert!(run(&["tail", room, "--count", "2"]).contains("over an encrypted line"));
-    // The machine's authorities, as its administrator may set them.
+    // The system's trust store works too.
     let output = command(&router, &["send", room, "trusted here"]).env("SSL_CERT_FILE", router.ca()).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let begun = std::time::Instant::now();
     let output = command(&router, &["send", room, "trusting whom?"]).output().unwrap();
     let said = String::from_utf8_lossy(&output.stderr).into_owned();
     assert!(!output.status.success() && said.contains("--ca"), "{said}");
-    assert!(begun.elapsed() < within(std::time::Duration::from_secs(20)), "it is told at once");
+    assert!(begun.elapsed() < within(std::time::Duration::from_secs(20)), "an untrusted certificate fails fast");
 }
 
-/// A TLS connection to one of the router's URLs, by a client that speaks all of these.
+/// Opens a TLS connection to one of the router's URLs, offering the given ALPN protocols.
 async fn connect(router: &TlsRouter, url: &str, speaks: &[&[u8]]) -> TlsStream<TcpStream> {
     let address = url.split("//").nth(1).unwrap().split('/').next().unwrap();
     let mut roots = RootCertStore::empty();
@@ -70,9 +70,9 @@ async fn connect(router: &TlsRouter, url: &str, speaks: &[&[u8]]) -> TlsStream<T
 }
 
 // Promise protocol-is-enough.
-/// What is agreed on is what is then spoken: a browser that opens the WebSocket's address offers both.
+/// ALPN must select the protocol that the listener serves. A browser that opens the WebSocket's address offers both.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_listener_agrees_to_the_http_that_it_speaks() {
+async fn each_listener_negotiates_its_own_http_version() {
     let router = TlsRouter::start(shared());
     for (url, wanted) in [(&router.extra.router.ws, &b"http/1.1"[..]), (&router.extra.router.grpc, b"h2")] {
         let tls = connect(&router, url, &[b"h2", b"http/1.1"]).await;
@@ -82,7 +82,7 @@ async fn each_listener_agrees_to_the_http_that_it_speaks() {
 
 // Promise links-are-encrypted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_websocket_talks_to_a_router_over_tls() {
+async fn websocket_connects_to_a_router_over_tls() {
     let router = TlsRouter::start(shared());
     let url = &router.extra.router.ws;
     let tls = connect(&router, url, &[]).await;
@@ -99,7 +99,7 @@ async fn a_websocket_talks_to_a_router_over_tls() {
 
 // Promise links-are-encrypted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_router_with_a_certificate_answers_nobody_in_plaintext() {
+async fn tls_router_refuses_plaintext_clients() {
     let router = TlsRouter::start(shared());
     let plain = router.extra.router.grpc.replace("https://", "http://");
     let token = shared().token("alice");
@@ -112,7 +112,7 @@ async fn a_router_with_a_certificate_answers_nobody_in_plaintext() {
 
 // Promise links-are-encrypted.
 #[test]
-fn plaintext_beyond_loopback_is_refused_unless_it_is_asked_for_by_name() {
+fn plaintext_outside_loopback_requires_allow_plaintext() {
     let cluster = shared();
     for (args, setting) in [
         (["--grpc-listen", "0.0.0.0:0"], "grpc_listen"),
