@@ -1,11 +1,11 @@
-//! What is to be said, besides its text.
+//! A builder for messages with mentions, files and other options.
 
 use hansard_proto::v1::{ConnectRequest, Send, SendMessageRequest, connect_request::Frame};
 use prost::{Message, bytes::Bytes};
 
 use crate::{Attachment, RequestId};
 
-/// A message that is to be sent, or the new form of one. Ids are those of people, groups and messages.
+/// A message to send, or the new content of an edited message. Users and groups are given by id, messages by seq.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Draft {
     pub(crate) text: String,
@@ -19,57 +19,59 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// A message with this text, and nothing besides.
+    /// Creates a plain message with this text.
     pub fn new(text: impl Into<String>) -> Self {
         Self { text: text.into(), ..Self::default() }
     }
 
-    /// The same with another text.
+    /// Replaces the text.
     #[must_use]
     pub fn with_text(self, text: impl Into<String>) -> Self {
         Self { text: text.into(), ..self }
     }
 
-    /// In reply to the message with this seq: in its thread.
+    /// Makes the message a reply in the thread of message `seq`.
     #[must_use]
     pub fn in_reply_to(self, seq: u64) -> Self {
         Self { thread_seq: seq, ..self }
     }
 
-    /// Mentions a person, who finds it among what was said to them. At most 50.
+    /// Mentions a user, who then finds the message in their inbox. At most 50 users can be mentioned.
     #[must_use]
     pub fn mentioning(mut self, person: impl Into<String>) -> Self {
         self.mentions.push(person.into());
         self
     }
 
-    /// Mentions everybody in the room.
+    /// Mentions all members of the room.
     #[must_use]
     pub fn mentioning_all(self) -> Self {
         Self { mention_all: true, ..self }
     }
 
-    /// Mentions those members of a group who are in the room. At most 10 groups.
+    /// Mentions the members of a group who are in the room. At most 10 groups can be mentioned.
     #[must_use]
     pub fn mentioning_group(mut self, group: impl Into<String>) -> Self {
         self.mention_groups.push(group.into());
         self
     }
 
-    /// Says that a program writes, not a person: nobody's absence answers it.
+    /// Marks the message as sent by a program, so that it triggers no out-of-office reply.
     #[must_use]
     pub fn automatic(self) -> Self {
         Self { automatic: true, ..self }
     }
 
-    /// With a file that this person has uploaded, for this message alone. At most 10. The text may be empty then.
+    /// Attaches a file that the current user has uploaded. An upload can be attached to only one message.
+    ///
+    /// A message can have up to 10 files. If it has any, its text may be empty.
     #[must_use]
     pub fn attaching(mut self, file: Attachment) -> Self {
         self.files.push(file.0);
         self
     }
 
-    /// Says yes to a content rule that has asked by `CONFIRM` whether it is meant so. It is sent as a new intent.
+    /// Confirms a message that a content rule refused with `CONFIRM`. Send the confirmed draft with a new request id.
     #[must_use]
     pub fn confirmed(self) -> Self {
         Self { confirmed: true, ..self }
@@ -106,10 +108,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_draft_says_all_that_was_put_into_it() {
+    fn send_frame_contains_every_draft_option() {
         let draft = Draft::new("hey").in_reply_to(3).mentioning("a").mentioning("b").mentioning_group("g").automatic();
         let frame = draft.mentioning_all().confirmed().frame(RequestId::fresh(), "room");
-        let Some(Frame::Send(sent)) = ConnectRequest::decode(frame).unwrap().frame else { panic!("a send") };
+        let Some(Frame::Send(sent)) = ConnectRequest::decode(frame).unwrap().frame else { panic!("not a send") };
         assert_eq!((sent.text.as_str(), sent.room.as_str(), sent.thread_seq), ("hey", "room", 3));
         assert_eq!((sent.mentions, sent.mention_groups), (vec!["a".to_owned(), "b".into()], vec!["g".to_owned()]));
         assert!(sent.mention_all && sent.automatic && sent.confirmed);

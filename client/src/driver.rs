@@ -1,4 +1,4 @@
-//! The one task behind a client: it keeps a session standing and reads from it.
+//! The client's background task, which keeps a session open and reads its frames.
 
 use std::{ops::ControlFlow, sync::Arc, time::Duration};
 
@@ -24,11 +24,11 @@ use crate::{
     pulse::{Beat, Pulse},
 };
 
-/// How many frames are read in a row before timers get a look.
+/// The number of frames read in one batch before timers are checked.
 const READ_BATCH: usize = 128;
-/// How often in a row a token provider may hand out tokens that are not taken.
+/// The number of consecutive rejected tokens from a provider after which the client gives up.
 const TOKEN_ATTEMPTS: u32 = 3;
-/// A session that stood for so long counts as a success; one that ends sooner lengthens the wait before the next.
+/// A session that lasts this long counts as a success. A shorter session increases the reconnect delay.
 const LASTING: Duration = Duration::from_secs(1);
 /// The longest wait that a server may ask for before a reconnect.
 const MAX_HINTED_WAIT: Duration = Duration::from_secs(60);
@@ -37,13 +37,13 @@ const MAX_HINTED_WAIT: Duration = Duration::from_secs(60);
 enum End {
     /// The client was closed.
     Closed,
-    /// The connection broke, or the server ended the stream.
+    /// The connection failed, or the server ended the stream.
     Lost(String),
-    /// The server asked the client to come back, elsewhere or later.
+    /// The server asked the client to reconnect, elsewhere or later.
     Moved(Reconnect),
-    /// Another site answers much sooner.
+    /// Another site has a much lower latency.
     Outdone,
-    /// The token does not do any more.
+    /// The token is no longer valid.
     Unauthenticated(hansard_proto::rpc::Status),
 }
 
@@ -54,11 +54,11 @@ pub(crate) struct Driver {
     backoff: Backoff,
     rejected_tokens: u32,
     begun: Instant,
-    /// At how many addresses in a row nobody listened.
+    /// The number of consecutive addresses that had no listener.
     absent: usize,
-    /// How often an office that is alone has turned this client away.
+    /// The number of times an isolated office has refused this client.
     turned_away: usize,
-    /// The site that was last found the best, and when.
+    /// The site that last ranked best, and when it was ranked.
     best_site: Option<(String, Instant)>,
     connected: Option<oneshot::Sender<()>>,
     last_error: Arc<std::sync::Mutex<String>>,
@@ -87,7 +87,7 @@ impl Driver {
         }
     }
 
-    /// Runs until the client is closed or can't go on.
+    /// Runs until the client is closed or fails permanently.
     pub(crate) async fn run(mut self) {
         if self.addresses.is_empty() {
             let why = "no router is configured; specify at least one, such as http://127.0.0.1:7000";
@@ -133,7 +133,8 @@ impl Driver {
             }
             DialError::OfficeAlone(status) => {
                 self.turned_away += 1;
-                // A cut may last for hours. Only a client that has had a session, and may have unsent messages, waits.
+                // A partition may last for hours. Wait only if the client has had a session, and so may have unsent
+                // messages.
                 if self.connected.is_some() && self.turned_away >= self.addresses.len() {
                     self.core.end(ClientError::Refused(Box::new(crate::error::Detail::of(&status))));
                     return ControlFlow::Break(());
@@ -167,12 +168,12 @@ impl Driver {
             self.core.end(ClientError::from_status(status, None));
             return ControlFlow::Break(());
         }
-        // After a revocation new tokens are good from a time on that the router tells.
+        // After a revocation, the router reports the time from which new tokens are valid.
         let wait = status::retry_after(status).unwrap_or_else(|| self.backoff.next());
         ControlFlow::Continue(wait.min(MAX_HINTED_WAIT))
     }
 
-    /// Serves a session to its end, and says how long to wait before the next.
+    /// Runs a session until it ends. Returns the delay before the next session.
     async fn serve(&mut self, session: Session, address: &str) -> ControlFlow<(), Duration> {
         self.addresses.learn(&session.welcome);
         self.core.welcome(&session.welcome);
@@ -181,7 +182,7 @@ impl Driver {
         }
         let begun = Instant::now();
         let end = self.read_while_nearest(session).await;
-        // A site whose sessions end at once must not be tried again and again.
+        // Reset only after a stable session, so that a site whose sessions end immediately is not retried in a loop.
         if begun.elapsed() > LASTING {
             self.addresses.rewind(matches!(end, End::Lost(_)).then_some(address));
             self.backoff.reset();
@@ -200,11 +201,11 @@ impl Driver {
         }
     }
 
-    /// Reads a session to its end, or until a nearer site is found.
+    /// Reads a session until it ends, or until a nearer site is found.
     async fn read_while_nearest(&mut self, mut session: Session) -> End {
         let (site, routers) = (std::mem::take(&mut session.welcome.site), std::mem::take(&mut session.welcome.routers));
         let is_best = |(best, found): &(String, Instant)| *best == site && found.elapsed() < nearest::RANKING_LASTS;
-        // A load test puts its people where it wants them.
+        // A load test chooses the routers of its users, so their sessions never move.
         let stays =
             routers.is_empty() || session.welcome.for_load_tests || self.best_site.as_ref().is_some_and(is_best);
         let reading = read(&self.core, session);
@@ -244,7 +245,7 @@ impl Driver {
     }
 }
 
-/// Reads a session to its end; pings, and sends again what is due.
+/// Reads a session until it ends. Also sends pings and due retries.
 async fn read(core: &Core, mut session: Session) -> End {
     let mut pulse = Pulse::new(&session);
     let timer = sleep_until(pulse.ping_at);
@@ -253,7 +254,7 @@ async fn read(core: &Core, mut session: Session) -> End {
         let (retry, watched) = core.timers();
         let wake_at = pulse.wake_at(watched);
         let wake_at = retry.map_or(wake_at, |retry| retry.min(wake_at));
-        // One that fires too early costs less than one that is set anew with every frame.
+        // Only move the timer earlier: an early wake-up is cheaper than resetting the timer for every frame.
         if wake_at < timer.deadline() || timer.is_elapsed() {
             timer.as_mut().reset(wake_at);
         }
@@ -283,7 +284,7 @@ async fn read(core: &Core, mut session: Session) -> End {
 
 type Frame = Result<Option<Bytes>, tonic::Status>;
 
-/// Takes a message, and those that are there already.
+/// Handles `first`, and the frames that have already arrived after it.
 fn take_batch(core: &Core, session: &mut Session, first: Frame) -> ControlFlow<End> {
     let mut message = first;
     for _ in 0..READ_BATCH {
@@ -314,7 +315,7 @@ fn take(core: &Core, message: Frame) -> ControlFlow<End> {
     }
     let frame = match ConnectResponse::decode(frame) {
         Ok(ConnectResponse { frame: Some(frame) }) => frame,
-        // A frame that a later version has and we do not know is passed over.
+        // Ignore frame types that a later version has added.
         Ok(ConnectResponse { frame: None }) => return ControlFlow::Continue(()),
         Err(error) => return ControlFlow::Break(End::Lost(format!("protocol error: {error}"))),
     };

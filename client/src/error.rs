@@ -1,58 +1,58 @@
-//! How a call can fail.
+//! The errors that a call can return.
 
 use std::collections::BTreeMap;
 
 use hansard_proto::{rpc::Status, status};
 use tonic::Code;
 
-/// What a server said about a failure.
+/// The server's description of a failure.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Detail {
-    /// A constant such as `ROOM_UNKNOWN`; the gRPC code's name where the server gave none.
+    /// A constant such as `ROOM_UNKNOWN`, or the gRPC code's name if the server gave no reason.
     pub reason: String,
-    /// For people, in English.
+    /// A human-readable message in English.
     pub message: String,
-    /// What the reason speaks of, such as `room` or `limit`.
+    /// Details of the failure, under keys such as `room` or `limit`.
     pub metadata: BTreeMap<String, String>,
     /// The gRPC code, such as `NOT_FOUND` = 5.
     pub code: i32,
 }
 
-/// Why something was not done, or is not known to have been done.
+/// The reason why a request failed, or why its outcome is unknown.
 #[derive(Clone, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ClientError {
-    /// It was not done and will not be: sending it again gives the same answer.
+    /// The request had no effect. Sending it again gives the same result.
     #[error("refused ({}): {}", .0.reason, .0.message)]
     Refused(Box<Detail>),
-    /// It may or may not have been done. Repeating it with the same request id will tell.
+    /// The request may or may not have taken effect. Retry with the same request id to find out.
     #[error("the outcome is unknown ({}): {}", .detail.reason, describe_unknown(&.detail.message, .request_id.as_deref()))]
     Unknown {
-        /// The newest cause.
+        /// The most recent cause.
         detail: Box<Detail>,
-        /// What to repeat it with, if the call has one.
+        /// The request id to retry with, if the call has one.
         request_id: Option<String>,
     },
-    /// The token is missing, forged, expired or revoked. A new one is needed. Whether an earlier try of the same request was done,
-    /// repeating it with the new token will tell.
+    /// The token is missing, invalid, expired or revoked. To find out whether an earlier attempt took effect, retry the
+    /// request with a new token.
     #[error("authentication failed ({}): {}; get a new token", .0.reason, .0.message)]
     Unauthenticated(Box<Detail>),
     /// No router could be reached within the connect deadline.
     #[error("no router can be reached: {0}")]
     Unreachable(String),
-    /// The client was closed before the answer came.
+    /// The client was closed before the response arrived.
     #[error("the client is closed")]
     Closed,
-    /// The server said something that this client does not understand.
+    /// The server sent something that this client does not understand.
     #[error("protocol error: {0}; check that the client and server versions are compatible")]
     Protocol(String),
-    /// What was asked for makes no sense; nothing was sent.
+    /// The request is invalid, and was not sent.
     #[error("invalid request: {0}")]
     Invalid(String),
 }
 
 impl ClientError {
-    /// The reason constant, where a server gave one.
+    /// Returns the reason constant, if the server gave one.
     pub fn reason(&self) -> Option<&str> {
         match self {
             Self::Refused(detail) | Self::Unauthenticated(detail) | Self::Unknown { detail, .. } => {
@@ -62,7 +62,7 @@ impl ClientError {
         }
     }
 
-    /// A typed error from a status. `request_id` is what an unknown outcome is to be repeated with.
+    /// Converts a status to an error. `request_id` is the id with which an unknown outcome can be retried.
     pub(crate) fn from_status(status: &Status, request_id: Option<String>) -> Self {
         let detail = Box::new(Detail::of(status));
         if status::code_of(status) == Code::Unauthenticated {
@@ -93,8 +93,8 @@ impl Detail {
     }
 }
 
-/// The cause of an unknown outcome, and the request id. Omits the server's own verdict and advice: they cover only the
-/// last attempt, and an earlier one may have succeeded.
+/// Formats the cause of an unknown outcome with the request id. Omits the server's own verdict and advice: they cover
+/// only the last attempt, and an earlier attempt may have succeeded.
 fn describe_unknown(message: &str, request_id: Option<&str>) -> String {
     const OMITTED: [&str; 5] =
         ["nothing was done", "this attempt had no effect", "the outcome is unknown", "try again", "retry with"];
@@ -126,7 +126,7 @@ fn code_name(code: Code) -> &'static str {
     }
 }
 
-/// Whether the same request should be sent again: its outcome is unknown, or the server says when to try again.
+/// Returns whether the request should be retried: its outcome is unknown, or the server gave a retry delay.
 pub(crate) fn is_retryable(status: &Status) -> bool {
     status::is_unknown_outcome(status) || status::retry_after(status).is_some()
 }
@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tells_refused_unknown_and_unauthenticated_apart() {
+    fn status_maps_to_refused_unknown_or_unauthenticated() {
         let refused = ClientError::from_status(&status::new(Code::NotFound, "ROOM_UNKNOWN", "no such room"), None);
         assert!(matches!(&refused, ClientError::Refused(_)));
         assert_eq!(refused.reason(), Some("ROOM_UNKNOWN"));
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bare_status_still_has_a_reason() {
+    fn bare_status_uses_code_name_as_reason() {
         let bare = Status { code: Code::PermissionDenied as i32, message: "no".into(), details: Vec::new() };
         assert_eq!(ClientError::from_status(&bare, None).reason(), Some("PERMISSION_DENIED"));
         assert!(!is_retryable(&bare));

@@ -1,4 +1,4 @@
-//! A router in memory, with faults on demand, for this crate's tests.
+//! An in-memory router with fault injection, for this crate's tests.
 
 use std::{
     collections::HashMap,
@@ -22,30 +22,30 @@ use tokio::{net::TcpListener, sync::mpsc, sync::watch};
 use tokio_stream::wrappers::{ReceiverStream, TcpListenerStream};
 use tonic::{Code, Request, Response, Status, Streaming};
 
-/// Faults to come; each counter is used up.
+/// The faults to inject. Each counter is decremented when its fault occurs.
 #[derive(Default)]
 pub(crate) struct Faults {
-    /// Answer so many sends "unknown" without doing them.
+    /// Respond to this many sends with an unknown outcome, without committing them.
     pub(crate) unknown: u32,
-    /// Commit so many sends, then cut the session in the place of the ack.
+    /// Commit this many sends, but drop the session instead of sending the ack.
     pub(crate) lost_acks: u32,
-    /// Take sends and never answer.
+    /// Accept sends, but never respond.
     pub(crate) silent: bool,
     /// Send every event twice.
     pub(crate) doubles: bool,
-    /// Leave this seq out.
+    /// Omit the event with this seq.
     pub(crate) hole: Option<u64>,
-    /// Show seqs up to this as a gap.
+    /// Send gaps instead of the events up to this seq.
     pub(crate) gap_to: u64,
-    /// Only this token is good.
+    /// Accept only this token.
     pub(crate) token: Option<String>,
-    /// Never answer pings, and ask for one each 100 ms.
+    /// Ask for a ping every 100 ms, but never respond to pings.
     pub(crate) mute: bool,
-    /// Answer so many sessions as a proxy in front would, last first: with a bare code.
+    /// Reject one session per code, last code first, with a bare status as a proxy would.
     pub(crate) proxy: Vec<Code>,
-    /// Be so far away: answers come this much later.
+    /// Delay all responses by this long.
     pub(crate) distance: Duration,
-    /// Tell of this router's site, and of all routers.
+    /// This router's site and the list of all routers, for the welcome frame.
     pub(crate) sites: (String, Vec<RouterAddress>),
 }
 
@@ -60,14 +60,14 @@ pub(crate) struct Fake {
     world: Mutex<World>,
     pub(crate) faults: Mutex<Faults>,
     changed: watch::Sender<u64>,
-    /// A frame for all sessions, which end with it; `None` just cuts them.
+    /// Ends all sessions, after sending them the reconnect frame if there is one.
     cut: watch::Sender<(u64, Option<Reconnect>)>,
 }
 
 type Out = mpsc::Sender<Result<ConnectResponse, Status>>;
 
 impl Fake {
-    /// Starts a router on loopback; returns it and its URL.
+    /// Starts a router on loopback, and returns it with its URL.
     pub(crate) async fn start() -> (Arc<Self>, String) {
         let fake = Arc::new(Self {
             world: Mutex::default(),
@@ -114,7 +114,7 @@ impl Fake {
         seq
     }
 
-    /// What to answer a send with; `None` cuts the session.
+    /// Returns the responses to a send, or `None` to drop the session.
     fn send(&self, send: Send) -> Option<Vec<Frame>> {
         let mut faults = self.faults.lock().unwrap();
         let refusal = |status| {
@@ -155,7 +155,7 @@ impl Fake {
         Frame::Reply(Reply { id: call.id, outcome: Some(outcome) })
     }
 
-    /// All that a follow has not got yet.
+    /// Returns the frames that a follow has not received yet.
     fn pump(&self, room: &str, next: &mut u64) -> Vec<Frame> {
         let faults = self.faults.lock().unwrap();
         let mut frames = Vec::new();

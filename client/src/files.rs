@@ -1,4 +1,4 @@
-//! Files: uploads that go on where they broke, and downloads that do.
+//! Resumable file uploads and downloads.
 
 use std::io::SeekFrom;
 
@@ -19,29 +19,30 @@ use crate::dial::{DialError, connect};
 use crate::error::{Detail, is_retryable};
 use crate::{Client, ClientError, Config};
 
-/// Bytes that are sent at a time: what a broken line costs.
+/// The size of an upload chunk in bytes, which is the most that a broken connection can lose.
 const PIECE: usize = 4 << 20;
-/// Where routers take files.
+/// The path of the routers' file endpoint.
 const PATH: &str = "/v1/files";
 
-/// A file that is uploaded, for one message: see [`crate::Draft::attaching`].
+/// An uploaded file that can be attached to one message with [`crate::Draft::attaching`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Attachment(pub(crate) String);
 
-/// A file of a message.
+/// Identifies a file attached to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FilePlace<'a> {
     /// The room's id.
     pub room: &'a str,
-    /// The message.
+    /// The message's seq.
     pub seq: u64,
-    /// The file's place in it, from 1 on.
+    /// The file's position in the message, counted from 1.
     pub file: usize,
 }
 
 impl Client {
-    /// Uploads a file, so that it can be sent within a day. Goes on at any router when the line breaks, as long as something gets through within
-    /// `config.deadline`.
+    /// Uploads a file, which must then be sent within a day.
+    ///
+    /// If the connection breaks, the upload resumes at any router. It fails after `config.deadline` without progress.
     pub async fn upload<R>(&self, name: &str, file: &mut R) -> Result<Attachment, ClientError>
     where
         R: AsyncRead + AsyncSeek + Unpin + Send,
@@ -66,7 +67,7 @@ impl Client {
                 let kind = "application/offset+octet-stream";
                 request.method("PATCH").uri(&url).header(header::CONTENT_TYPE, kind).header("upload-offset", offset)
             };
-            // What broke may have been stored in part: only the store knows.
+            // A failed chunk may have been stored in part, so ask the server for the current offset.
             let told = match line.try_once(go_on, piece.clone().into()).await {
                 Ok(told) => told,
                 Err(Lost::Refused(error)) if error.reason() != Some("UPLOAD_OFFSET") => return Err(error),
@@ -86,7 +87,8 @@ impl Client {
         Ok(Attachment(url.rsplit('/').next().unwrap_or_default().to_owned()))
     }
 
-    /// Writes what a file of a message holds; how many bytes that was. Goes on at any router when the line breaks.
+    /// Downloads a message's file to `into`, and returns the number of bytes written. If the connection breaks, the
+    /// download resumes at any router.
     pub async fn download<W>(&self, place: FilePlace<'_>, into: &mut W) -> Result<u64, ClientError>
     where
         W: AsyncWrite + Unpin + Send,
@@ -95,7 +97,8 @@ impl Client {
         self.fetch(&format!("{PATH}/{room}/{seq}/{file}"), into).await
     }
 
-    /// The same for auditors, by their scopes. The look is on record before anything comes.
+    /// For auditors: like [`Client::download`], for a file within their scopes. The access is recorded in the audit log
+    /// before any data is sent.
     pub async fn download_in_scope<W>(
         &self,
         look: &Look,
@@ -144,7 +147,7 @@ impl Client {
     }
 }
 
-/// Text as a value in a URL's query.
+/// Percent-encodes text for use as a URL query value.
 fn encoded(text: &str) -> String {
     let letter = |byte: u8| {
         let plain = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
@@ -162,19 +165,19 @@ fn text(answer: &Response<Body>, name: &str) -> Result<String, ClientError> {
     value.map(str::to_owned).ok_or_else(|| ClientError::Protocol(format!("the response has no {name}")))
 }
 
-/// Why there is no answer.
+/// The reason why an HTTP request failed.
 enum Lost {
-    /// Another try may do.
+    /// A retry may succeed.
     Line(String),
-    /// None will.
+    /// A retry cannot succeed.
     Refused(ClientError),
 }
 
-/// The way to a router: one after the other, as long as something gets through now and then.
+/// An HTTP connection for one file transfer. It tries the routers in turn, until the deadline passes without progress.
 struct Line<'a> {
     config: &'a Config,
     channel: Option<Channel>,
-    /// Routers that were tried.
+    /// The number of routers tried so far.
     tried: usize,
     backoff: Backoff,
     until: Instant,
@@ -191,7 +194,7 @@ impl<'a> Line<'a> {
         self.until = Instant::now() + self.config.deadline;
     }
 
-    /// Asks until there is an answer.
+    /// Retries the request until it succeeds, is refused, or the deadline passes.
     async fn ask(&mut self, request: impl Fn(Builder) -> Builder, body: Bytes) -> Result<Response<Body>, ClientError> {
         loop {
             match self.try_once(&request, body.clone()).await {
@@ -250,7 +253,7 @@ impl<'a> Line<'a> {
         Err(match status.filter(|status| status.code != 0) {
             Some(status) if is_retryable(&status) => Lost::Line(status.message),
             Some(status) => Lost::Refused(ClientError::from_status(&status, None)),
-            // Somebody on the way speaks, or nobody could say more.
+            // The error comes from a proxy, or has no details.
             None => Lost::Line(format!("unexpected HTTP status {code}")),
         })
     }

@@ -1,4 +1,4 @@
-//! A followed room, as its reader sees it.
+//! The reader's side of a followed room.
 
 use std::sync::{
     Arc, Mutex, PoisonError,
@@ -13,29 +13,29 @@ use crate::{ClientError, core::Core};
 /// Where a follow starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
-    /// Right after this seq; 0: at the room's first event.
+    /// Starts right after this seq. 0 starts at the room's first event.
     After(u64),
-    /// With what happens from now on.
+    /// Starts with the next new event.
     Now,
 }
 
-/// What a follow hands out. Events, gaps and holes together cover every seq once, in order.
+/// An item that a follow delivers. Events, gaps and holes together cover every seq exactly once, in order.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 #[expect(clippy::large_enum_variant, reason = "boxing the event would break the public API")]
 pub enum Item {
-    /// The follow stands; also after each reconnect. Left out when the reader is behind.
+    /// The follow is established. Repeated after each reconnect, and omitted if the reader is behind.
     Followed {
         /// The first item covers the seq right after this one.
         after_seq: u64,
         /// The room's newest seq at that time.
         head_seq: u64,
     },
-    /// Something happened.
+    /// An event in the room.
     Event(Event),
-    /// Seqs that this person does not get, and why.
+    /// A range of seqs that this user may not see, with the reason.
     Gap(Gap),
-    /// Seqs that the server should have sent and did not: a fault, to be reported.
+    /// A range of seqs that the server failed to send. This is a bug and should be reported.
     Hole {
         /// The room's id.
         room: String,
@@ -44,14 +44,14 @@ pub enum Item {
         /// The last missing seq.
         to_seq: u64,
     },
-    /// The follow ended, such as by the person's removal. The last item.
+    /// The follow ended, for example because the user was removed from the room. This is the last item.
     Ended(ClientError),
 }
 
-/// What the driver and the reader of one follow share.
+/// The state that the driver and a follow's reader share.
 #[derive(Default)]
 pub(crate) struct Shared {
-    /// Set while the server is told to send no more, because the reader is behind.
+    /// Set while the follow is paused at the server because the reader is behind.
     pub(crate) paused: AtomicBool,
     end: Mutex<Option<ClientError>>,
 }
@@ -77,19 +77,20 @@ pub struct Follow {
 }
 
 impl Follow {
-    /// The room's id, in its canonical form.
+    /// Returns the room's id in canonical form.
     pub fn room(&self) -> &str {
         &self.room
     }
 
-    /// The next item; `None` after the last. Cancel-safe.
+    /// Returns the next item, or `None` after the last. Cancel-safe.
     pub async fn next(&mut self) -> Option<Item> {
         let item = self.items.recv().await;
         self.resume_if_drained();
         item.or_else(|| self.shared.take_end().map(Item::Ended))
     }
 
-    /// Waits for items and appends all that are there, at most `most`. Returns how many; 0 after the last. Cancel-safe.
+    /// Waits for items, and appends up to `limit` of them to `items`. Returns how many were appended, which is 0 after
+    /// the last item. Cancel-safe.
     pub async fn next_many(&mut self, items: &mut Vec<Item>, most: usize) -> usize {
         let count = self.items.recv_many(items, most).await;
         self.resume_if_drained();

@@ -1,4 +1,4 @@
-//! The rooms that a client follows, as the driver sees them: cursors, and which of them the server serves now.
+//! The driver's state for followed rooms: their cursors, and which follows the server is serving.
 
 use std::{
     collections::HashMap,
@@ -20,18 +20,18 @@ use crate::{
     tracker::{Tracker, Verdict},
 };
 
-/// How many cursors a hello may carry.
+/// The maximum number of cursors in a hello frame.
 const HELLO_CURSORS: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Phase {
-    /// To be asked for in the next session, or at once if one stands.
+    /// Not requested yet. The follow is requested at once if a session is open, and otherwise in the next session.
     Idle,
-    /// Asked for; what comes before `followed` belongs to an earlier follow.
+    /// Requested. Items that arrive before the `followed` frame belong to an earlier follow.
     Asked,
-    /// Served.
+    /// The server is delivering items.
     Live,
-    /// The reader is behind, and the server was told to stop; what comes now is dropped, it will come again.
+    /// The reader is behind, and the server was asked to stop. Incoming items are dropped, and fetched again on resume.
     Pausing,
     /// The server has stopped.
     Paused,
@@ -41,7 +41,7 @@ struct Entry {
     id: u64,
     items: mpsc::Sender<Item>,
     shared: Arc<Shared>,
-    /// `None` until the server says where "now" is.
+    /// `None` until the server reports the starting seq of a [`Start::Now`] follow.
     tracker: Option<Tracker>,
     phase: Phase,
     failures: u32,
@@ -62,8 +62,8 @@ impl Entry {
         })
     }
 
-    /// Judges an item that covers `from..=to`. One that is taken moves the cursor; a hole before it is reported. A reader
-    /// that is too far behind to take both makes the server's side stop.
+    /// Decides how to handle an item that covers `from..=to`. Accepting it advances the cursor and reports any hole
+    /// before it. If the buffer has no room for both the item and a hole, the follow pauses.
     fn admit(&mut self, counts: &mut Counts, room: &str, from: u64, to: u64) -> Admission {
         let (Phase::Live, Some(tracker)) = (self.phase, self.tracker.as_mut()) else {
             return Admission::Drop;
@@ -91,29 +91,29 @@ impl Entry {
     }
 
     fn push(&self, item: Item) {
-        // A reader that is gone ends the follow by itself.
+        // A dropped reader ends its own follow, so the error can be ignored.
         let _ = self.items.try_send(item);
     }
 }
 
-/// What to do with an item.
+/// The decision about an incoming item.
 enum Admission {
     Take { from_seq: u64 },
     Drop,
     Pause(Frame),
 }
 
-/// What became of a follow that the server ended.
+/// The next step for a follow that the server ended.
 pub(crate) enum Ended {
     /// Nothing to do.
     Settled,
-    /// Ask again at once.
+    /// Request the follow again now.
     Ask(Frame),
-    /// Ask again later.
+    /// Request the follow again after this delay.
     Later(Duration),
 }
 
-/// What was seen in all follows of a client's life.
+/// Counters for all follows over a client's lifetime.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Counts {
     pub(crate) doubles: u64,
@@ -130,7 +130,7 @@ pub(crate) struct Follows {
 }
 
 impl Follows {
-    /// Adds a follow. It is asked for by [`Self::ask`] or the next hello.
+    /// Adds a follow. [`Self::ask`] or the next hello frame requests it from the server.
     pub(crate) fn add(
         &mut self,
         room: &str,
@@ -156,13 +156,13 @@ impl Follows {
         Ok((self.made, receiver, shared))
     }
 
-    /// The frame that asks for a follow that nobody serves.
+    /// Returns the frame that requests a follow, if the follow is idle.
     pub(crate) fn ask(&mut self, room: &str) -> Option<Frame> {
         let entry = self.by_room.get_mut(room)?;
         (entry.phase == Phase::Idle).then(|| entry.ask(room))
     }
 
-    /// The session is gone, and with it what was asked for.
+    /// Resets all follows after the session is lost.
     pub(crate) fn offline(&mut self) {
         for entry in self.by_room.values_mut() {
             let behind = matches!(entry.phase, Phase::Pausing | Phase::Paused);
@@ -174,7 +174,7 @@ impl Follows {
         }
     }
 
-    /// The cursors for a hello; they count as asked for.
+    /// Returns the cursors for a hello frame, and marks their follows as requested.
     pub(crate) fn cursors(&mut self) -> Vec<Cursor> {
         let mut cursors = Vec::new();
         for (room, entry) in &mut self.by_room {
@@ -191,13 +191,13 @@ impl Follows {
         cursors
     }
 
-    /// The frames for all follows that the hello had no place for.
+    /// Returns the request frames for the follows that did not fit into the hello frame.
     pub(crate) fn ask_rest(&mut self) -> Vec<Frame> {
         let idle = self.by_room.iter_mut().filter(|(_, entry)| entry.phase == Phase::Idle);
         idle.map(|(room, entry)| entry.ask(room)).collect()
     }
 
-    /// The server serves a follow.
+    /// Handles the server's confirmation of a follow.
     pub(crate) fn followed(&mut self, followed: &Followed) {
         let Some(entry) = self.by_room.get_mut(&followed.room) else {
             return;
@@ -213,7 +213,7 @@ impl Follows {
         }
     }
 
-    /// Something happened. Returns a frame if the follow must pause.
+    /// Handles an event. Returns an unfollow frame if the follow must pause.
     pub(crate) fn event(&mut self, event: Event) -> Option<Frame> {
         let entry = self.by_room.get_mut(&event.room)?;
         match entry.admit(&mut self.counts, &event.room, event.seq, event.seq) {
@@ -224,7 +224,7 @@ impl Follows {
         None
     }
 
-    /// Seqs are not shown. Returns a frame if the follow must pause.
+    /// Handles a gap. Returns an unfollow frame if the follow must pause.
     pub(crate) fn gap(&mut self, gap: Gap) -> Option<Frame> {
         let entry = self.by_room.get_mut(&gap.room)?;
         match entry.admit(&mut self.counts, &gap.room, gap.from_seq, gap.to_seq) {
@@ -235,7 +235,7 @@ impl Follows {
         None
     }
 
-    /// The server ended a follow, or refused it.
+    /// Handles a follow that the server ended or refused.
     pub(crate) fn unfollowed(&mut self, room: &str, why: Option<&Status>) -> Ended {
         let Some(entry) = self.by_room.get_mut(room) else {
             return Ended::Settled;
@@ -247,10 +247,11 @@ impl Follows {
                 let least = status::retry_after(why).unwrap_or_default();
                 Ended::Later(backoff::retry_delay(entry.failures, least))
             }
-            // What came since the reader fell behind was dropped, up to what ended the follow: asked for again, it comes and ends again.
+            // Items were dropped since the reader fell behind, so do not end the follow yet. After it resumes, the
+            // server resends those items and ends it again.
             (_, Phase::Pausing) => {
                 entry.phase = Phase::Paused;
-                // Said before the look at the buffer, so that either this side or the reader resumes.
+                // Set the flag before checking the buffer, so that either the driver or the reader resumes the follow.
                 entry.shared.paused.store(true, Ordering::SeqCst);
                 if entry.has_room() { Ended::Ask(entry.ask(room)) } else { Ended::Settled }
             }
@@ -264,7 +265,7 @@ impl Follows {
         }
     }
 
-    /// The reader has caught up. Returns the frame that resumes the follow.
+    /// Handles a reader that has caught up. Returns the frame that resumes the follow.
     pub(crate) fn caught_up(&mut self, room: &str, id: u64, online: bool) -> Option<Frame> {
         let entry = self.by_room.get_mut(room)?;
         if entry.id != id || entry.phase != Phase::Paused {
@@ -275,7 +276,7 @@ impl Follows {
         online.then(|| entry.ask(room))
     }
 
-    /// The reader is gone. Returns the frame that tells the server.
+    /// Removes the follow of a dropped reader. Returns the unfollow frame for the server.
     pub(crate) fn remove(&mut self, room: &str, id: u64) -> Option<Frame> {
         if self.by_room.get(room)?.id != id {
             return None;
@@ -285,7 +286,7 @@ impl Follows {
         served.then(|| Frame::Unfollow(Unfollow { room: room.to_owned() }))
     }
 
-    /// The client ends, and all follows with it.
+    /// Ends all follows because the client has ended.
     pub(crate) fn end(&mut self, cause: &ClientError) {
         for (_, entry) in self.by_room.drain() {
             entry.shared.end(cause.clone());
@@ -320,23 +321,23 @@ mod tests {
         follow.after_seq
     }
 
-    // Promise delivered-once: Whatever ends a follow hides nothing from a reader who is behind.
+    // Promise delivered-once: A slow reader receives every item, even if the server ends the follow.
     #[test]
-    fn what_ends_a_follow_while_it_pauses_hides_nothing_from_a_slow_reader() {
+    fn slow_reader_gets_all_events_when_pausing_follow_ends() {
         let removed = status::new(Code::PermissionDenied, "MEMBERSHIP_ENDED", "removed");
         let mut follows = Follows::default();
-        let (id, mut items, shared) = follows.add(ROOM, Start::After(0), BUFFER, 1).expect("it is new");
+        let (id, mut items, shared) = follows.add(ROOM, Start::After(0), BUFFER, 1).expect("the follow is new");
         assert!(follows.ask(ROOM).is_some());
         follows.followed(&followed(0));
-        // The buffer holds this, the first two and, always, room for a hole.
+        // The buffer holds `Followed` and the first two events, and always reserves a slot for a hole.
         let pauses: Vec<_> = (1..=6).map(|seq| follows.event(event(seq)).is_some()).collect();
         assert_eq!(pauses, [false, false, true, false, false, false]);
-        // The removal was the sixth; the server had ended the follow before it read that it should stop.
+        // Event 6 was the removal, so the server ended the follow before it read the unfollow frame.
         assert!(matches!(follows.unfollowed(ROOM, Some(&removed)), Ended::Settled));
-        assert!(shared.paused.load(Ordering::SeqCst), "the reader is to ask for the rest");
+        assert!(shared.paused.load(Ordering::SeqCst), "the reader must resume the follow");
         assert!(matches!(follows.unfollowed(ROOM, None), Ended::Settled));
         assert_eq!(read(&mut items), [1, 2]);
-        let again = follows.caught_up(ROOM, id, true).expect("it is asked for again");
+        let again = follows.caught_up(ROOM, id, true).expect("the follow resumes");
         assert_eq!(asked_after(&again), 2);
         follows.followed(&followed(2));
         assert!((3..=4).all(|seq| follows.event(event(seq)).is_none()));
@@ -344,22 +345,22 @@ mod tests {
         assert!((5..=6).all(|seq| follows.event(event(seq)).is_none()));
         assert!(matches!(follows.unfollowed(ROOM, Some(&removed)), Ended::Settled));
         assert_eq!(read(&mut items), [5, 6]);
-        assert!(matches!(items.try_recv(), Err(mpsc::error::TryRecvError::Disconnected)), "it has ended");
+        assert!(matches!(items.try_recv(), Err(mpsc::error::TryRecvError::Disconnected)), "the follow has ended");
         assert_eq!((follows.counts.holes, follows.counts.pauses), (0, 1));
     }
 
     #[test]
-    fn a_reader_that_caught_up_before_the_end_came_asks_at_once() {
+    fn follow_resumes_immediately_if_reader_caught_up_while_pausing() {
         let removed = status::new(Code::PermissionDenied, "MEMBERSHIP_ENDED", "removed");
         let mut follows = Follows::default();
-        let (_, mut items, _) = follows.add(ROOM, Start::After(0), BUFFER, 1).expect("it is new");
+        let (_, mut items, _) = follows.add(ROOM, Start::After(0), BUFFER, 1).expect("the follow is new");
         assert!(follows.ask(ROOM).is_some());
         follows.followed(&followed(0));
         assert!((1..=3).any(|seq| follows.event(event(seq)).is_some()));
         assert_eq!(read(&mut items), [1, 2]);
-        let Ended::Ask(again) = follows.unfollowed(ROOM, Some(&removed)) else { panic!("it is asked for again") };
+        let Ended::Ask(again) = follows.unfollowed(ROOM, Some(&removed)) else { panic!("the follow resumes") };
         assert_eq!(asked_after(&again), 2);
-        // The answer to the unfollow, which the server reads before it is asked again.
+        // The response to the unfollow frame, which the server reads before the new follow frame.
         assert!(matches!(follows.unfollowed(ROOM, None), Ended::Settled));
         follows.followed(&followed(2));
         assert!(follows.event(event(3)).is_none());

@@ -11,24 +11,24 @@ use std::{
 
 use crate::dice;
 
-/// Bits of an id that count; those above are drawn once by each process.
+/// The number of low bits that hold a counter. The higher bits are random, and chosen once per process.
 const COUNTER_BITS: u32 = 48;
 
-/// Characters of a text that is no id that an error shows: more than an id has.
+/// The maximum number of characters of an invalid id that an error shows. It exceeds the length of any valid id.
 const SHOWN: usize = 48;
 
-/// The identity of one intent: made once, sent again unchanged with every retry. 128 bits.
+/// The 128-bit idempotency key of a request. It is generated once, and sent unchanged with every retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct RequestId(u128);
 
-/// The text was no id.
+/// The error for text that is not a valid id.
 #[derive(Debug, thiserror::Error)]
 #[error("{0:?} is not a valid id: expected 32 hexadecimal digits or a UUID")]
 pub struct BadId(String);
 
 impl RequestId {
-    /// A new id: 80 bits that this process drew, and a count. Ids that ascend are remembered side by side, which costs the
-    /// nodes far less than ids from all over the range.
+    /// Generates an id from 80 random bits per process and a counter. Nodes store ascending ids next to each other,
+    /// which is much cheaper than storing fully random ids.
     pub fn fresh() -> Self {
         static PROCESS: OnceLock<u128> = OnceLock::new();
         static COUNT: AtomicU64 = AtomicU64::new(0);
@@ -38,12 +38,11 @@ impl RequestId {
         Self(process << COUNTER_BITS | u128::from(count))
     }
 
-    /// Its bytes, as their digits are written.
+    /// Returns the id's bytes in big-endian order, as in its text form.
     pub(crate) fn bytes(self) -> [u8; 16] {
         self.0.to_be_bytes()
     }
 
-    /// The id with these bytes.
     pub(crate) fn of_bytes(bytes: &[u8; 16]) -> Self {
         Self(u128::from_be_bytes(*bytes))
     }
@@ -71,7 +70,7 @@ impl FromStr for RequestId {
     }
 }
 
-/// The canonical form of an id, 32 lower-case hexadecimal digits, from that or from a UUID's text.
+/// Converts an id or a UUID to the canonical form of 32 lower-case hexadecimal digits.
 pub(crate) fn canonical(text: &str) -> Option<String> {
     let digits = match text.len() {
         32 => text.to_ascii_lowercase(),
@@ -92,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_what_it_writes_and_uuids() {
+    fn id_round_trips_and_accepts_uuid_form() {
         let id = RequestId::fresh();
         assert_eq!(id.to_string().parse::<RequestId>().unwrap(), id);
         assert_eq!(RequestId::of_bytes(&id.bytes()), id);
@@ -108,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_is_no_id() {
+    fn malformed_ids_are_rejected() {
         for text in ["", "abc", "zz0b0c0d000011112222333344445555", "0a0b0c0d+0000+1111+2222+333344445555"] {
             assert!(text.parse::<RequestId>().is_err(), "{text}");
         }

@@ -1,13 +1,14 @@
-//! The Rust SDK: one session over gRPC that reconnects by itself.
+//! The Rust SDK: one session over gRPC that reconnects automatically.
 //!
-//! - [`Client::send`] and every mutating call keep one request id until the outcome is known or the deadline passes, so a
-//!   retry never doubles anything. An outcome is committed, refused, or unknown; see [`ClientError`].
-//! - An isolated office gives provisional acks. The client keeps such messages, and sends them again if a failover loses
-//!   them: see [`Client::settled`].
-//! - [`Client::follow`] hands out a room's events and gaps in order, each once, across reconnects; a hole is reported.
-//! - Where routers stand at several sites, the session moves to the one that answers soonest.
-//! - Everything is bounded; a slow follower holds up neither other follows nor sends.
-//! - [`wire`] has bare sessions, for load generators that hold very many.
+//! - [`Client::send`] and every mutating call keep one request id until the outcome is known or the deadline passes, so
+//!   a retry never creates a duplicate. An outcome is committed, refused or unknown: see [`ClientError`].
+//! - An isolated office gives provisional acks. The client keeps such messages, and sends them again if a failover
+//!   loses them: see [`Client::settled`].
+//! - [`Client::follow`] delivers a room's events and gaps in order, exactly once, across reconnects. It reports any
+//!   missing seqs.
+//! - If there are routers at several sites, the session moves to the site with the lowest latency.
+//! - All buffers are bounded. A slow reader blocks neither other follows nor sends.
+//! - [`wire`] provides low-level sessions, for load generators that hold very many.
 
 mod accounts;
 mod acknowledgements;
@@ -67,6 +68,6 @@ pub use follow::{Follow, Item, Start};
 pub use hansard_evidence::History;
 pub use id::RequestId;
 pub use look::{accept_notice, look_at_cluster, read_notice};
-/// What generic callers of [`Client::call`] need to name.
+/// The traits that generic callers of [`Client::call`] need.
 pub use prost::{Message, Name};
 pub use provisional::{Settled, Settlement};

@@ -1,5 +1,5 @@
-//! Calls without a session: for who is admitted to none. Routers show operators the cluster's status also while they admit nobody, and
-//! everybody the notice that is to be accepted first.
+//! Calls that need no session. Routers show operators the cluster status even while they refuse all sessions, and show
+//! any user the notice that must be accepted before opening a session.
 
 use std::time::Duration;
 
@@ -25,15 +25,15 @@ use crate::{
     dial::{DialError, connect},
 };
 
-/// The calls' paths.
 const STATUS: PathAndQuery = PathAndQuery::from_static("/hansard.v1.ClusterService/GetClusterStatus");
 const GET_NOTICE: PathAndQuery = PathAndQuery::from_static("/hansard.v1.AuditService/GetNotice");
 const ACCEPT_NOTICE: PathAndQuery = PathAndQuery::from_static("/hansard.v1.AuditService/AcceptNotice");
 
-/// How long a router may take: it waits for a quorum first, then asks each node what it knows.
+/// The timeout for a status call. The router first waits for a quorum, and then queries each node.
 const ANSWER: Duration = Duration::from_secs(10);
 
-/// What the first router says that answers; none if none does, and then a [`crate::Client`] tells why.
+/// Returns the cluster status from the first router that responds, or `None` if none does. Connect a [`crate::Client`]
+/// to find out why.
 pub async fn look_at_cluster(config: &Config) -> Option<GetClusterStatusResponse> {
     let token: MetadataValue<Ascii> = format!("Bearer {}", config.token.get().await.ok()?).parse().ok()?;
     for router in &config.routers {
@@ -64,25 +64,25 @@ async fn call<Response: Message + Default>(
     Response::decode(answer).map_err(|error| tonic::Status::internal(error.to_string()))
 }
 
-/// The notice, and whether the person has accepted it. Who has not is admitted to no session.
+/// Returns the notice, and whether the user has accepted it. A user cannot open a session before accepting it.
 ///
 /// # Errors
-/// As of any call.
+/// Fails like any other call: see [`ClientError`].
 pub async fn read_notice(config: &Config) -> Result<GetNoticeResponse, ClientError> {
     by_any(config, GET_NOTICE, &GetNoticeRequest {}, None).await
 }
 
-/// Accepts the notice of this version, for the person and their bots. `id`: the same one again is the same request.
+/// Accepts this version of the notice for the user and their bots. Reuse `id` when retrying.
 ///
 /// # Errors
-/// As of any call.
+/// Fails like any other call: see [`ClientError`].
 pub async fn accept_notice(config: &Config, version: u64, id: RequestId) -> Result<(), ClientError> {
     let request = AcceptNoticeRequest { request_id: id.to_string(), version };
     let _: AcceptNoticeResponse = by_any(config, ACCEPT_NOTICE, &request, Some(id.to_string())).await?;
     Ok(())
 }
 
-/// What the first router says that can be reached.
+/// Makes a call at the first reachable router.
 async fn by_any<Response: Message + Default>(
     config: &Config,
     path: PathAndQuery,

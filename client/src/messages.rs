@@ -11,11 +11,12 @@ use hansard_proto::v1::{
 
 use crate::{Client, ClientError, Draft, rooms::required};
 
-/// The longest that the wire has.
+/// The longest duration that protobuf can represent.
 const FOR_EVER: prost_types::Duration = prost_types::Duration { seconds: i64::MAX, nanos: 0 };
 
 impl Client {
-    /// A page of a room's events and gaps: with `before_seq` the newest below it, else (0) the oldest above `after_seq`.
+    /// Returns a page of a room's events and gaps: the newest below `before_seq` or, if that is 0, the oldest above
+    /// `after_seq`.
     pub async fn history(
         &self,
         room: &str,
@@ -28,8 +29,8 @@ impl Client {
         self.list_history(&request).await
     }
 
-    /// A page as [`Client::history`] gives it, or as it was at most `max_staleness` ago, from a replica near the router: `staleness` in the
-    /// answer says how old it is at most. At most 60 s.
+    /// Like [`Client::history`], but may read from a replica near the router that is up to `max_staleness` behind (at
+    /// most 60 s). The response's `staleness` is an upper bound on the page's age.
     pub async fn history_within(
         &self,
         max_staleness: Duration,
@@ -38,7 +39,7 @@ impl Client {
         before_seq: u64,
         page_size: i32,
     ) -> Result<ListHistoryResponse, ClientError> {
-        // What is no duration on the wire is far more than may be asked for.
+        // A duration that overflows the protobuf type is far above the server's limit anyway.
         let max_staleness = Some(max_staleness.try_into().unwrap_or(FOR_EVER));
         let request = ListHistoryRequest { room: room.to_owned(), after_seq, before_seq, page_size, max_staleness };
         self.list_history(&request).await
@@ -48,12 +49,12 @@ impl Client {
         self.call("hansard.v1.MessageService/ListHistory", request, None).await
     }
 
-    /// Puts a new text in the place of an own message, which mentions nobody from then on.
+    /// Replaces the text of one of the current user's messages, and removes its mentions.
     pub async fn edit(&self, room: &str, target_seq: u64, text: &str) -> Result<Commit, ClientError> {
         self.edit_draft(room, target_seq, &Draft::new(text)).await
     }
 
-    /// Puts a new text in the place of an own message, and says anew whom it mentions. It stays in its thread.
+    /// Replaces the text and the mentions of one of the current user's messages. The message stays in its thread.
     pub async fn edit_draft(&self, room: &str, target_seq: u64, draft: &Draft) -> Result<Commit, ClientError> {
         let Draft { text, mentions, mention_all, mention_groups, confirmed, .. } = draft.clone();
         let (request_id, room) = (self.request_id().to_string(), room.to_owned());
@@ -64,7 +65,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Hides a message, for a reason that goes into the record.
+    /// Deletes a message without erasing it. The reason is recorded in the audit log.
     pub async fn redact(&self, room: &str, target_seq: u64, reason: &str) -> Result<Commit, ClientError> {
         let request = RedactMessageRequest {
             request_id: self.request_id().to_string(),
@@ -77,7 +78,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Reacts to a message with an emoji or a word, or takes that reaction away.
+    /// Adds an emoji or a word as a reaction to a message, or removes that reaction if `take_away` is set.
     pub async fn react(
         &self,
         room: &str,
@@ -97,7 +98,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// A page of those who react to a message, and with what.
+    /// Returns a page of a message's reactions, with the users who added them.
     pub async fn reactions(
         &self,
         room: &str,
@@ -109,7 +110,8 @@ impl Client {
         self.call("hansard.v1.MessageService/ListReactions", &request, None).await
     }
 
-    /// A page of a room's messages that have files, newest first. It may be empty though more follow.
+    /// Returns a page of a room's messages that have files, newest first. A page may be empty even if more pages
+    /// follow.
     pub async fn room_files(
         &self,
         room: &str,
@@ -120,7 +122,7 @@ impl Client {
         self.call("hansard.v1.MessageService/ListFiles", &request, None).await
     }
 
-    /// Moves this person's read mark, which never moves back; returns where it is.
+    /// Advances the current user's read mark, which never moves back. Returns its resulting position.
     pub async fn mark_read(&self, room: &str, seq: u64) -> Result<u64, ClientError> {
         let request = MarkReadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
         let response: MarkReadResponse =
@@ -128,7 +130,8 @@ impl Client {
         Ok(response.seq)
     }
 
-    /// Marks the replies in this person's inbox as read up to `seq`: those of one thread, or with `root_seq` 0 of all.
+    /// Marks the replies in the current user's inbox as read up to `seq`, for one thread or, if `root_seq` is 0, for
+    /// all.
     pub async fn mark_replies_read(&self, room: &str, root_seq: u64, seq: u64) -> Result<(), ClientError> {
         let request =
             MarkRepliesReadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), root_seq, seq };
@@ -137,7 +140,7 @@ impl Client {
         Ok(())
     }
 
-    /// Marks a room as unread from a message on; 0 clears that mark. The read mark stays where it is.
+    /// Marks a room as unread from message `seq` on, or clears that mark if `seq` is 0. The read mark does not move.
     pub async fn mark_unread(&self, room: &str, seq: u64) -> Result<(), ClientError> {
         let request = MarkUnreadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
         let _: MarkUnreadResponse =
@@ -145,7 +148,7 @@ impl Client {
         Ok(())
     }
 
-    /// What is unread: in these rooms, or (none given) a page of all of this person's.
+    /// Returns the unread state of `rooms` or, if that is empty, of a page of all the current user's rooms.
     pub async fn unread(
         &self,
         rooms: &[String],

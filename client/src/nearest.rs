@@ -1,4 +1,4 @@
-//! Finds the site that answers soonest, beside a session that stands.
+//! Finds the site with the lowest latency, while the current session keeps running.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -22,32 +22,32 @@ use crate::{
     dice,
 };
 
-/// The least gain for which a session moves. A router that answers within it is near, and no other is tried.
+/// The minimum latency gain for which a session moves. If the current router responds within this time, no other is
+/// tried.
 const GAIN: Duration = Duration::from_millis(20);
-/// How many pings time a router. The quickest counts, since queues only ever add.
+/// The number of pings that measure a router. The fastest counts, because queueing can only add delay.
 const PINGS: usize = 4;
-/// Between two pings of the standing session: a burst of events passes meanwhile, and a short program has ended.
+/// The pause between pings on the current session. It lets a burst of events pass, and a short-lived program exit.
 const PING_PAUSE: Duration = Duration::from_millis(500);
-/// How long connection, hello and pings may take at another site, or one ping at the own.
+/// The timeout for connecting to and pinging another site, and for one ping on the current session.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The most sites that are tried.
+/// The maximum number of sites that are probed.
 const SITES: usize = 16;
-/// A site that does not answer is tried again after about this long, and twice as long each time.
+/// The approximate delay before an unresponsive site is probed again. It doubles with each attempt.
 const AGAIN: Duration = Duration::from_secs(15);
-/// The longest such wait.
 const AGAIN_MOST: Duration = Duration::from_secs(600);
-/// For how long a site that was found the best stays so. Clients that a router has lost come back together, and must
-/// not each open a session at every other site then.
+/// How long a ranking stays valid. A failed router's clients all reconnect at once, and must not each probe every other
+/// site then.
 pub(crate) const RANKING_LASTS: Duration = Duration::from_secs(3_600);
 
-/// Returns the sites that answered, the one to be at first. That is `own`, the standing session's, unless another is
-/// much quicker; and while a site that might be does not answer, this goes on trying.
+/// Returns the responsive sites, best first. The current site `own` comes first unless another is much faster. Keeps
+/// trying while a site that might be faster does not respond.
 pub(crate) async fn rank(core: &Core, config: &Config, own: &str, routers: &[RouterAddress]) -> Vec<String> {
     let time_other = |url: String| async move { timeout(PATIENCE, time_router(config, &url)).await.ok().flatten() };
     rank_by(own, routers, || time_session(core), time_other).await
 }
 
-/// Each site that answers costs a session, and is timed once.
+/// Ranks the sites with the given probes. A responsive site is probed only once, because each probe costs a session.
 async fn rank_by<Own: Future<Output = Duration>, Other: Future<Output = Option<Duration>>>(
     own: &str,
     routers: &[RouterAddress],
@@ -77,12 +77,12 @@ async fn rank_by<Own: Future<Output = Duration>, Other: Future<Output = Option<D
     }
 }
 
-/// The margin keeps a client between two sites from going to and fro.
+/// The margin prevents a client from flapping between two similar sites.
 fn is_worth_a_move(own: Duration, other: Duration) -> bool {
     other + GAIN.max(own / 4) <= own
 }
 
-/// A random address of each other site, so that many clients spread over its routers.
+/// Picks a random router of each other site, so that clients spread over a site's routers.
 fn one_of_each_site(routers: &[RouterAddress], own: &str) -> Vec<RouterAddress> {
     let mut sites = BTreeMap::<&str, Vec<String>>::new();
     for router in routers.iter().filter(|router| router.site != own) {
@@ -97,13 +97,13 @@ fn one_of_each_site(routers: &[RouterAddress], own: &str) -> Vec<RouterAddress> 
     sites.into_iter().take(SITES).map(one).collect()
 }
 
-/// The round trip of the standing session.
+/// Measures the round-trip time of the current session.
 async fn time_session(core: &Core) -> Duration {
     let (mut pongs, mut least) = (core.pongs.subscribe(), PATIENCE);
     for _ in 0..PINGS {
         let (nonce, sent) = (dice::random(), Instant::now());
         core.send_soft(connect_request::Frame::Ping(Ping { nonce }));
-        // Without a pong the time that was waited counts.
+        // If no pong arrives, the timeout counts as the round-trip time.
         let _ = timeout(PATIENCE, pongs.wait_for(|answered| *answered == nonce)).await;
         least = least.min(sent.elapsed());
         if least < GAIN {
@@ -114,7 +114,8 @@ async fn time_session(core: &Core) -> Duration {
     least
 }
 
-/// The round trip to a router that admits this person. The hello itself is no measure: it may wait for the cluster.
+/// Measures the round-trip time to a router that admits this user. The hello is not timed, because it may wait for the
+/// cluster.
 async fn time_router(config: &Config, address: &str) -> Option<Duration> {
     let encode = |frame| Bytes::from(ConnectRequest { frame: Some(frame) }.encode_to_vec());
     let hello = Hello { token: config.token.get().await.ok()?, cursors: Vec::new(), agent: config.agent.clone() };
@@ -144,7 +145,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_site_that_stays_silent_costs_no_further_sessions_at_the_others() {
+    async fn responsive_site_is_probed_once_while_silent_site_is_retried() {
         let at = |site: &str| RouterAddress { site: site.into(), url: format!("http://{site}:1") };
         let (routers, tried) = ([at("own"), at("far"), at("silent")], std::cell::RefCell::new(Vec::new()));
         let time_other = |url: String| {
@@ -158,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_moves_for_a_gain_that_is_no_noise() {
+    fn session_moves_only_for_significant_latency_gain() {
         let moves = |own, other| is_worth_a_move(Duration::from_millis(own), Duration::from_millis(other));
         assert!(moves(40, 1) && moves(240, 40));
         assert!(!moves(25, 10) && !moves(240, 220) && !moves(40, 240));

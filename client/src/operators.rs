@@ -1,4 +1,4 @@
-//! Calls about accounts that do harm, for operators.
+//! Operator calls for dealing with abusive or compromised accounts.
 
 use std::time::SystemTime;
 
@@ -11,7 +11,7 @@ use hansard_proto::v1::{
 use crate::{Client, ClientError, rooms::required};
 
 impl Client {
-    /// Cuts somebody off everywhere: within a second all their sessions and tokens end, and nothing new comes in.
+    /// Suspends a user. Within a second, all their sessions and tokens end, and they can no longer sign in.
     pub async fn cut_person(&self, person: &str, reason: &str) -> Result<Person, ClientError> {
         let request_id = self.request_id().to_string();
         let request = CutPersonRequest { request_id, person: person.to_owned(), reason: reason.to_owned() };
@@ -20,7 +20,7 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// Lets somebody in again who was cut off.
+    /// Lifts a user's suspension.
     pub async fn readmit_person(&self, person: &str) -> Result<Person, ClientError> {
         let request = ReadmitPersonRequest { request_id: self.request_id().to_string(), person: person.to_owned() };
         let response: ReadmitPersonResponse =
@@ -28,7 +28,7 @@ impl Client {
         required(response.person, "person")
     }
 
-    /// A page of the rooms in which somebody has sent something since a time.
+    /// Returns a page of the rooms in which a user has sent messages since `since`.
     pub async fn sent(
         &self,
         person: &str,
@@ -38,7 +38,7 @@ impl Client {
         self.sent_for(person, since, "", page_token).await
     }
 
-    /// The same with the reason for which it is looked at, for the record.
+    /// Like [`Client::sent`], with a reason for the access that is recorded in the audit log.
     pub async fn sent_for(
         &self,
         person: &str,
@@ -51,7 +51,7 @@ impl Client {
         self.call("hansard.v1.OperatorService/ListSent", &request, None).await
     }
 
-    /// Redacts what somebody has sent since a time, a page of rooms at a time; says what.
+    /// Deletes the messages that a user has sent since `since`, one page of rooms per call. Returns what was deleted.
     pub async fn redact_sent(
         &self,
         person: &str,
@@ -68,19 +68,19 @@ impl Client {
         self.call("hansard.v1.OperatorService/RedactSent", &request, None).await
     }
 
-    /// Who has written most since a time, at most so many people; 0: ten.
+    /// Returns up to `limit` users who have sent the most messages since `since`. A limit of 0 means 10.
     pub async fn busiest(&self, since: SystemTime, limit: u32) -> Result<ListBusiestResponse, ClientError> {
         let request = ListBusiestRequest { since: Some(since.into()), limit };
         self.call("hansard.v1.OperatorService/ListBusiest", &request, None).await
     }
 
-    /// A page of those whose messages were stopped, since the same went to many.
+    /// Returns a page of the users that the spam throttle has blocked.
     pub async fn stopped(&self, page_token: &str) -> Result<ListStoppedResponse, ClientError> {
         let request = ListStoppedRequest { page_token: page_token.to_owned() };
         self.call("hansard.v1.OperatorService/ListStopped", &request, None).await
     }
 
-    /// Lets go on what was stopped of somebody.
+    /// Lifts the spam throttle's block on a user.
     pub async fn release_sending(&self, person: &str) -> Result<(), ClientError> {
         let request = ReleaseSendingRequest { request_id: self.request_id().to_string(), person: person.to_owned() };
         let done: Result<ReleaseSendingResponse, _> =
@@ -88,7 +88,8 @@ impl Client {
         done.map(drop)
     }
 
-    /// Says to how many talks somebody may send the same within minutes; 0: to as many as everybody.
+    /// Sets the number of conversations to which a user may send the same content within minutes. 0 restores the
+    /// default.
     pub async fn set_reach(&self, person: &str, talks: u32) -> Result<(), ClientError> {
         let request = SetReachRequest { request_id: self.request_id().to_string(), person: person.to_owned(), talks };
         let done: Result<SetReachResponse, _> =

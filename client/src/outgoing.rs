@@ -1,4 +1,4 @@
-//! The client's half of a session's stream: what gRPC polls for frames to send.
+//! The outgoing half of a session's stream, which gRPC polls for frames to send.
 
 use std::{
     pin::Pin,
@@ -12,7 +12,7 @@ use prost::{Message, bytes::Bytes};
 
 use crate::core::Core;
 
-/// Yields the hello, then whatever the core has to say, until the core moves on to another session.
+/// Yields the hello frame and then the core's outgoing frames, until the core starts another session.
 pub(crate) struct Outgoing {
     core: Arc<Core>,
     generation: u64,

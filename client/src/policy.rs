@@ -1,4 +1,4 @@
-//! Calls about who may talk to whom: the rule book and contacts.
+//! Calls for the policy and for contacts, which define who may communicate with whom.
 
 use std::time::{Duration, SystemTime};
 
@@ -14,12 +14,12 @@ use crate::accounts::in_time;
 use crate::{Client, ClientError, rooms::required};
 
 impl Client {
-    /// For operators: the rule book; `version` 0 is the one in force.
+    /// For operators: returns a version of the policy. Version 0 means the active policy.
     pub async fn policy(&self, version: u64) -> Result<GetPolicyResponse, ClientError> {
         self.call("hansard.v1.PolicyService/GetPolicy", &GetPolicyRequest { version }, None).await
     }
 
-    /// For operators: proposes a rule book, a TOML file. It comes into force by a second operator's yes.
+    /// For operators: proposes a policy, given as TOML. It becomes active when a second operator approves.
     pub async fn propose_policy(&self, text: &str) -> Result<Act, ClientError> {
         let request = ProposePolicyRequest { request_id: self.request_id().to_string(), text: text.to_owned() };
         let response: ProposePolicyResponse =
@@ -27,13 +27,13 @@ impl Client {
         required(response.act, "act")
     }
 
-    /// For operators: a page of rooms that a rule book would split; an empty `text` is the one in force.
+    /// For operators: returns a page of the rooms that a policy would split. An empty `text` means the active policy.
     pub async fn check_policy(&self, text: &str, page_token: &str) -> Result<CheckPolicyResponse, ClientError> {
         let request = CheckPolicyRequest { text: text.to_owned(), page_token: page_token.to_owned() };
         self.call("hansard.v1.PolicyService/CheckPolicy", &request, None).await
     }
 
-    /// Whether two people may talk, and why; an empty `other` is this person, and no time is now.
+    /// Explains whether two users may communicate. An empty `other` means the current user, and `at` defaults to now.
     pub async fn explain_policy(
         &self,
         person: &str,
@@ -45,7 +45,7 @@ impl Client {
         self.call("hansard.v1.PolicyService/ExplainPolicy", &request, None).await
     }
 
-    /// Asks for a contact with whoever has this name. The answer does not say whether there is such a person.
+    /// Requests a contact with the user who has this name. The response does not reveal whether that user exists.
     pub async fn ask_contact(&self, name: &str, reason: &str) -> Result<(), ClientError> {
         let request_id = self.request_id().to_string();
         let request = AskContactRequest { request_id, name: name.to_owned(), reason: reason.to_owned() };
@@ -54,14 +54,15 @@ impl Client {
         Ok(())
     }
 
-    /// A page of this person's contacts and questions; with `all`, for whoever approves contacts, those of all.
+    /// Returns a page of the current user's contacts and contact requests. Contact approvers can set `all` to list
+    /// those of all users.
     pub async fn contacts(&self, all: bool, page_token: &str) -> Result<ListContactsResponse, ClientError> {
         let request = ListContactsRequest { all, page_token: page_token.to_owned() };
         self.call("hansard.v1.PolicyService/ListContacts", &request, None).await
     }
 
-    /// For whoever approves contacts: lets two people talk, for so long, or for as long as the rule book says. `ask`: the question that
-    /// this answers; empty if nobody asked.
+    /// For contact approvers: lets two users communicate for `life`, or by default for as long as the policy specifies.
+    /// `ask` identifies the contact request that this approves, and is empty if there is none.
     pub async fn allow_contact(
         &self,
         person: &str,
@@ -82,7 +83,8 @@ impl Client {
         Ok(())
     }
 
-    /// For whoever approves contacts: lets somebody be in a room with whoever is there; without a `life` as long as the rule book says.
+    /// For contact approvers: lets a user be in a room with any of its members for `life`, or by default for as long as
+    /// the policy specifies.
     pub async fn allow_in_room(&self, person: &str, room: &str, life: Option<Duration>) -> Result<(), ClientError> {
         let request = AllowContactRequest {
             request_id: self.request_id().to_string(),
@@ -96,7 +98,7 @@ impl Client {
         Ok(())
     }
 
-    /// For whoever approves contacts: says no to a question.
+    /// For contact approvers: rejects a contact request.
     pub async fn refuse_contact(&self, ask: &str) -> Result<(), ClientError> {
         let request = RefuseContactRequest { request_id: self.request_id().to_string(), ask: ask.to_owned() };
         let _: RefuseContactResponse =
@@ -104,7 +106,7 @@ impl Client {
         Ok(())
     }
 
-    /// Ends a contact; an empty `other` is this person.
+    /// Ends a contact. An empty `other` means the current user.
     pub async fn end_contact(&self, person: &str, other: &str) -> Result<(), ClientError> {
         let request_id = self.request_id().to_string();
         let request = EndContactRequest { request_id, person: person.to_owned(), other: other.to_owned() };
@@ -113,12 +115,12 @@ impl Client {
         Ok(())
     }
 
-    /// For operators: says where a person belongs.
+    /// For operators: sets a user's zone.
     pub async fn set_person_zone(&self, person: &str, zone: Zone) -> Result<Person, ClientError> {
         required(self.move_person(person, zone).await?.person, "person")
     }
 
-    /// The same; and which rules of the rule book speak of the person no more, or from now on.
+    /// Like [`Client::set_person_zone`], but also returns the policy rules that start or stop applying to the user.
     pub async fn move_person(&self, person: &str, zone: Zone) -> Result<SetPersonZoneResponse, ClientError> {
         let request_id = self.request_id().to_string();
         let request = SetPersonZoneRequest { request_id, person: person.to_owned(), zone: zone.into() };
