@@ -36,7 +36,7 @@ struct Line<'a> {
     subject_shard: Option<&'a str>,
     epoch: Option<u64>,
     state: &'a str,
-    /// Compared with other lines: see `export::changes`.
+    /// Checked against the other lines by `export::changes`.
     #[serde(rename = "changed_by_seq")]
     _changed_by_seq: Option<u64>,
     #[serde(default)]
@@ -63,8 +63,8 @@ struct Refused<'a> {
     reason_number: u16,
 }
 
-/// Reads the content's fields, and refuses a duplicate name: one value would be hashed, and people might read the
-/// other.
+/// Deserializes the content's fields. Rejects a duplicate name, since one value would be hashed while a reader might
+/// see the other.
 fn values<'de, D: Deserializer<'de>>(line: D) -> Result<BTreeMap<String, String>, D::Error> {
     struct Values;
     impl<'de> Visitor<'de> for Values {
@@ -91,23 +91,24 @@ fn values<'de, D: Deserializer<'de>>(line: D) -> Result<BTreeMap<String, String>
 pub(super) struct ParsedEntry {
     pub(super) header: Header,
     pub(super) body: Body,
-    /// The hash that the line says it has.
+    /// The leaf hash stated in the line.
     pub(super) leaf: [u8; 32],
-    /// On what grounds parts of its content are kept back: what is left of it was not hashed.
+    /// The reasons for which parts of the content are masked. The visible rest of a masked entry is not covered by the
+    /// hash.
     pub(super) blackened: Vec<String>,
 }
 
-/// Reads a line.
+/// Parses a line.
 ///
 /// # Errors
-/// What is wrong with it.
+/// Returns a description of why the line is invalid.
 pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
     let line: Line<'_> = serde_json::from_slice(line).map_err(|error| match error.to_string() {
-        told if told.starts_with("unknown field") => {
-            let field = told.split(',').next().unwrap_or_default();
+        message if message.starts_with("unknown field") => {
+            let field = message.split(',').next().unwrap_or_default();
             format!("{field}: it was inserted, or the export is from a later release")
         }
-        told => format!("cannot parse the line ({told})"),
+        message => format!("cannot parse the line ({message})"),
     })?;
     let number =
         line.kind_number.ok_or("`kind_number` is missing: the export is from an earlier release, without proofs")?;
@@ -142,7 +143,7 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
     if is_black && !(can_be && line.commitment.is_some()) {
         return Err("the entry is marked as masked, which is invalid for this entry".to_owned());
     }
-    // One of them is hashed. People would read the others.
+    // Only one form of the content is hashed. Any other form would be visible to readers but unproved.
     let told = [!line.content.is_empty() && !is_black, line.content_hex.is_some(), line.commitment.is_some()];
     if told.into_iter().filter(|told| *told).count() > 1 {
         return Err("the entry has extra content that its hash does not cover: it was inserted".to_owned());
@@ -168,8 +169,8 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
     Ok(ParsedEntry { header, body, leaf: hash("leaf", line.leaf)?, blackened: line.blackened })
 }
 
-/// Whether an entry can be in a state. Of what was refused, and of claims, the record never had more than the commitment; else a text is there unless
-/// it was erased.
+/// Whether `state` is valid for the entry. For refusals and claims, the audit log only ever had the commitment. Any
+/// other entry has its text, unless it was erased.
 fn fits(state: &str, has_commitment: bool, header: &Header) -> bool {
     let withheld = matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed | Kind::Deferred);
     match state {
@@ -217,7 +218,7 @@ fn hash(field: &str, text: &str) -> Result<[u8; 32], String> {
     Ok(hash)
 }
 
-/// Times are written to the microsecond; those that no calendar has, as a number.
+/// Parses a time in RFC 3339 format, or as `N us` if it is outside the calendar's range.
 fn time(text: &str) -> Result<i64, String> {
     let number = text.strip_suffix(" us").and_then(|number| number.parse().ok());
     let time = || DateTime::parse_from_rfc3339(text).ok().map(|time| time.timestamp_micros());

@@ -1,4 +1,4 @@
-//! Verifies the file of `hansard audit proof`, which shows that one entry is in a record that the nodes have signed.
+//! Verifies a file from `hansard audit proof`, which proves that one entry is in an audit log that the nodes signed.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -15,13 +15,13 @@ use super::trusted::TrustedState;
 use crate::exit::{Exit, Failure};
 use crate::output::{Output, print, render};
 
-/// The extra data in a proof file: the entry's line, and the keys of the nodes that keep its record.
+/// Formats the extra data of a proof file: the entry's line, and the keys of the shard's voters.
 pub(crate) fn proof_extra(line: &str, keys: &[Verifier]) -> String {
     let keys: String = keys.iter().map(|key| format!("{key}\n")).collect();
     format!("{}\n{keys}", line.trim_end())
 }
 
-/// Checks a proof file. `line` names a file with the entry's line, for proofs that do not hold it.
+/// Verifies a proof file. `line` is a file with the entry's line, for proofs that do not contain it.
 pub(super) fn verify(
     path: &Path,
     line: Option<&Path>,

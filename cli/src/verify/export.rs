@@ -18,17 +18,17 @@ use super::trusted::{TrustedState, check_cluster_ids};
 use super::{derived_files, restored};
 use crate::output::render;
 
-/// All records of an export are read up to where they end within this time, microseconds.
+/// An upper bound on the time between the ends of an export's shards, in microseconds.
 const APART_US: i64 = 60_000_000;
 
-/// What an export has of a record, where it has not all.
+/// The entries that a partial export contains of one shard.
 #[derive(Default)]
 struct SelectedEntries {
     leaves: BTreeMap<u64, Hash>,
     messages: BTreeSet<(RoomId, u64)>,
 }
 
-/// A record that was read.
+/// The result of checking one shard's audit log.
 struct CheckedRecord {
     shard: ShardId,
     signed: Option<Checkpoint>,
@@ -36,19 +36,19 @@ struct CheckedRecord {
     chosen: SelectedEntries,
 }
 
-/// An export as far as it was read.
+/// The state of an export's verification.
 struct Export<'a> {
     folder: &'a Path,
     manifest: Manifest,
     cluster: ClusterId,
     known: &'a TrustedState,
     ledger: Ledger,
-    /// When the cluster noted it.
+    /// The time of the audit event that recorded this export, in microseconds UTC.
     noted_us: Option<i64>,
     report: Report,
 }
 
-/// Checks an export, which must be complete up to `until_us`, or else up to when it was made.
+/// Verifies an export. It must be complete up to `until_us`, which defaults to the time of the export.
 pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Result<Report> {
     let manifest = Manifest::read(folder)?;
     if !manifest.complete {
@@ -57,7 +57,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     let read_to = manifest.shards.iter().map(|(shard, part)| Ok((shard.parse()?, part.read_to)));
     let read_to: BTreeMap<ShardId, u64> =
         read_to.collect::<Result<_>>().context("manifest.json contains an invalid shard id")?;
-    let choice = chosen(&manifest);
+    let choice = describe_selection(&manifest);
     let mut report =
         Report { records: manifest.shards.len(), rooms: manifest.last_seqs.len(), choice, ..Report::default() };
     match manifest.clone().counted(folder, &read_to) {
@@ -69,7 +69,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     let ledger = Ledger::default();
     let mut export = Export { folder, manifest, cluster, known, ledger, noted_us: None, report };
     let (mut clusters, mut records) = (vec![cluster], Vec::new());
-    // `meta` comes first, since it says which nodes may sign.
+    // `meta` comes first, since it defines which nodes may sign.
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
     shards.sort_by_key(|shard| *shard != ShardId::META);
     for shard in shards {
@@ -89,8 +89,8 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     Ok(report)
 }
 
-/// What an export holds that is not everything.
-fn chosen(manifest: &Manifest) -> Option<String> {
+/// Describes the selection of a partial export. Returns `None` for a full export.
+fn describe_selection(manifest: &Manifest) -> Option<String> {
     let named = |person: &String| manifest.people.get(person).map_or_else(String::new, |name| format!("{name}, "));
     if let Some(collection) = &manifest.collection {
         Some(format!("the collection {collection:?}"))
@@ -105,12 +105,13 @@ fn chosen(manifest: &Manifest) -> Option<String> {
 }
 
 impl Export<'_> {
-    /// Until when an export has everything, by its own entries: the cluster noted it before it was read, and no record ends long before another.
+    /// Returns the time up to which the export must be complete, judging by its own entries. The cluster records an
+    /// export before it is read, and no shard ends long before another.
     fn made_us(&self) -> i64 {
         self.noted_us.max(self.report.until_us.map(|newest| newest - APART_US)).unwrap_or(i64::MIN)
     }
 
-    /// Checks a record. Returns none if the export has nothing of it.
+    /// Checks a shard's audit log. Returns `None` if the export has no entries of the shard.
     fn record(&mut self, shard: ShardId) -> Result<Option<CheckedRecord>> {
         let (whole, has_lines) = (self.manifest.is_whole(), self.manifest.shards[&shard.to_string()].lines > 0);
         let signed = self.checkpoint(shard)?;
@@ -182,7 +183,7 @@ impl Export<'_> {
         Ok(Some(CheckedRecord { shard, signed: signed.map(|(_, checkpoint)| checkpoint), checked, chosen }))
     }
 
-    /// How a record was signed. A checkpoint that was there once and is gone is a finding.
+    /// Reads a shard's signed checkpoint. A checkpoint that the manifest lists, but that is missing, is a finding.
     fn checkpoint(&mut self, shard: ShardId) -> Result<Option<(Note, Checkpoint)>> {
         if !self.manifest.proved.contains(&shard.to_string()) {
             return Ok(None);
@@ -203,7 +204,6 @@ impl Export<'_> {
         }
     }
 
-    /// Checks the signatures of a checkpoint.
     fn check_signatures(&mut self, note: &Note, checkpoint: &Checkpoint, last_us: Option<i64>) {
         let history = &self.known.history;
         let knows = |key: &Verifier| history.knows(key);
@@ -219,7 +219,7 @@ impl Export<'_> {
                 self.report.keys.extend(keys);
                 self.report.checkpoints.push(checkpoint.to_string().trim_end().replace('\n', " "));
                 let names: Vec<String> = by.into_iter().map(|node| self.ledger.name(node)).collect();
-                // Of a choice the last entry says nothing of the record's end.
+                // In a partial export, the last entry is not necessarily the end of the audit log.
                 let until = last_us.filter(|_| self.manifest.is_whole());
                 let until = until.map_or_else(String::new, |until| format!(" up to {}", render::utc_time(until)));
                 let told = format!("shard {}: {size} entries{until}, signed by {}", origin.shard, names.join(", "));
@@ -229,14 +229,15 @@ impl Export<'_> {
         }
     }
 
-    /// Compares a record with the trusted state of it, or of its predecessor before a restore. It must be complete up
-    /// to `due_us`.
+    /// Compares a shard's audit log with its trusted checkpoints and copies, including those from before a restore. The
+    /// export must be complete up to `complete_until_us`.
     fn compare_with_trusted(&mut self, read: &CheckedRecord, due_us: i64) -> Result<()> {
         let CheckedRecord { shard, signed, checked, chosen } = read;
         let (shard, signed) = (*shard, *signed);
         let (origin, whole) = (Origin { cluster: self.cluster, shard }, self.manifest.is_whole());
         let end = signed.map_or(checked.entries, |signed| signed.size);
-        // A copy that goes into what a rescue gave up is of another branch; its checkpoint tells of that below.
+        // Skip copies that include entries discarded by a forced failover, since their history has diverged. The
+        // checkpoint comparison below reports the loss.
         let is_given_up = |before: &Checkpoint| {
             restored::ending(&checked.restored, before, self.known).is_some_and(|ending| ending.size < before.size)
         };
@@ -271,9 +272,10 @@ impl Export<'_> {
                     self.report.wrong.push(written_anew(shard, before.size));
                     break;
                 }
-                // A whole copy was compared entry by entry above.
+                // A complete copy was compared entry by entry above.
                 None if self.known.copies.iter().any(|copy| copy.origin == origin && copy.size >= before.size) => {}
-                // The longest says most; shorter ones may still be compared.
+                // Report only the longest checkpoint that cannot be compared. Shorter checkpoints may still be
+                // comparable.
                 None if is_told => {}
                 None if before.size > end && whole => {
                     is_told = true;
@@ -289,11 +291,11 @@ impl Export<'_> {
         Ok(())
     }
 
-    /// Judges a record that is shorter than a trusted checkpoint. Only the number of missing entries is known, and,
+    /// Reports an audit log that is shorter than a trusted checkpoint. Only the number of missing entries is known and,
     /// from a watcher's file, the time of the newest.
     fn judge_shorter(&mut self, origin: Origin, (end, known): (u64, u64), due_us: i64) {
         let newest = self.known.watched.get(&origin);
-        // The cluster's own work goes on after every export.
+        // Only housekeeping entries are missing, and the cluster keeps writing those after every export.
         if newest.is_some_and(|newest| newest.size <= end) {
             return;
         }
@@ -306,7 +308,7 @@ impl Export<'_> {
     }
 }
 
-/// Whether an entry would have to be in an export.
+/// Whether the export should contain an entry.
 fn wants(manifest: &Manifest, header: &Header, chosen: &SelectedEntries) -> bool {
     if manifest.is_whole() {
         return true;
@@ -315,12 +317,12 @@ fn wants(manifest: &Manifest, header: &Header, chosen: &SelectedEntries) -> bool
     let in_room = rooms.is_empty() || header.room.is_some_and(|room| rooms.contains(&room.to_string()));
     if let Some(person) = person {
         let is_one = |one: PersonId| one.to_string() == *person;
-        // Of their direct talks it has also what the other one wrote.
+        // A user's export also contains what the other party wrote in their direct messages.
         let talks = |room: RoomId| manifest.titles.get(&room.to_string()).is_some_and(|title| title.is_direct);
         let is_to_them = header.room.is_some_and(talks) && !header.kind.is_concealed();
         in_room && (is_one(header.actor) || header.person.is_some_and(is_one) || is_to_them)
     } else if collection.is_some() {
-        // It has messages with all that has become of them.
+        // A collection contains the edits and redactions of its messages.
         let changes = matches!(header.kind, Kind::Edit | Kind::Redaction);
         changes && header.room.zip(header.target).is_some_and(|target| chosen.messages.contains(&target))
     } else {
@@ -328,7 +330,7 @@ fn wants(manifest: &Manifest, header: &Header, chosen: &SelectedEntries) -> bool
     }
 }
 
-/// The hashes that stand for what is not there of a record.
+/// Reads the subtree hashes that replace the omitted entries of a shard.
 fn fill(folder: &Path, shard: ShardId) -> Result<Vec<Hash>> {
     let path = proofs::hashes_file(folder, shard);
     if !path.exists() {
@@ -337,7 +339,7 @@ fn fill(folder: &Path, shard: ShardId) -> Result<Vec<Hash>> {
     Ok(fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?.as_chunks().0.to_vec())
 }
 
-/// What is wrong with the chosen entries of the cluster's own record: they must be among those that its checkpoint proves.
+/// Checks that each selected entry of `meta` is among the entries that its checkpoint proves, and returns the findings.
 fn of_ledger(path: PathBuf, proved: &BTreeMap<u64, Hash>) -> Result<Vec<String>> {
     let mut visit = |parsed: &ParsedEntry| match proved.get(&parsed.header.index) {
         Some(leaf) if *leaf == parsed.leaf => Ok(()),

@@ -20,7 +20,7 @@ pub(crate) async fn run(common: &WorkerArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// What the record of `meta` says of keys and voters up to now.
+/// Reads the signing keys and voters from the audit log of `meta`.
 pub(crate) async fn read_ledger(record: &Record) -> Result<Ledger> {
     let (size, mut next) = (record.size(ShardId::META).await?, 0);
     let (mut follow, mut ledger) = (record.follow(ShardId::META, 0), Ledger::default());

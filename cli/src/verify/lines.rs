@@ -1,4 +1,5 @@
-//! Verifies one file of an export: each line must match its hash and its position, and all together the signed root.
+//! Verifies one file of an export. Each line must match its hash and its position, and all lines together must match
+//! the signed root.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -15,22 +16,22 @@ use hansard_evidence::{Checkpoint, SparseTree};
 use super::entry::{self, ParsedEntry};
 use super::restored;
 
-/// Lines whose hashes are computed together.
+/// The number of lines hashed in one batch.
 const TOGETHER: usize = 1_000;
 
-/// A file, and what it is checked against.
+/// A file to verify, and the data that it must match.
 pub(super) struct Expectations<'a> {
     pub(super) path: PathBuf,
     pub(super) shard: ShardId,
-    /// All entries of rooms are there, so that seqs have no holes.
+    /// Whether the file has all entries of its rooms, so that seqs must have no holes.
     pub(super) whole_rooms: bool,
-    /// How the record stood when it was exported.
+    /// The signed checkpoint of the audit log at the time of the export.
     pub(super) checkpoint: Option<Checkpoint>,
-    /// The hashes that stand for what is not there.
+    /// The subtree hashes that replace omitted entries.
     pub(super) fill: Vec<Hash>,
     /// Earlier checkpoints from trusted sources, the longest first.
     pub(super) known: Vec<Checkpoint>,
-    /// Is called for each entry that passes the checks.
+    /// Called for each entry that passes the checks.
     pub(super) visit: &'a mut dyn FnMut(&ParsedEntry) -> Result<(), String>,
 }
 
@@ -39,14 +40,14 @@ pub(super) struct Expectations<'a> {
 pub(super) struct FileFindings {
     pub(super) entries: u64,
     pub(super) rooms: usize,
-    /// The time of the last entry, microseconds UTC.
+    /// The time of the last entry, in microseconds UTC.
     pub(super) last_us: Option<i64>,
     pub(super) wrong: Vec<String>,
     /// The trusted checkpoints that were reached, each with whether the root matched.
     pub(super) met: Vec<(Checkpoint, bool)>,
-    /// Where it goes on after restores.
+    /// The restore statements found in the file.
     pub(super) restored: Vec<Statement>,
-    /// What failovers may have lost.
+    /// Descriptions of the changes that forced failovers may have lost.
     pub(super) losses: std::collections::BTreeSet<String>,
 }
 
@@ -59,10 +60,10 @@ struct Pass<'a, 'b> {
     checked: FileFindings,
 }
 
-/// Checks a file.
+/// Verifies a file.
 ///
 /// # Errors
-/// It can't be read at all.
+/// Fails if the file cannot be read.
 pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
     let path = expected.path.clone();
     let mut file = BufReader::with_capacity(
@@ -103,7 +104,8 @@ impl Pass<'_, '_> {
         self.checked.wrong.push(format!("{}, {place}: {what}", name(&self.expected.path)));
     }
 
-    /// Checks a batch of lines, numbered from `first`. Returns false after a finding, when going on has no point.
+    /// Checks a batch of lines, numbered from `first`. Returns false after a finding, since there is no point in
+    /// continuing.
     fn take(&mut self, first: u64, lines: Vec<Result<ParsedEntry, String>>) -> bool {
         let mut all = Vec::with_capacity(lines.len());
         for (line, number) in lines.into_iter().zip(first..) {
@@ -128,7 +130,7 @@ impl Pass<'_, '_> {
         true
     }
 
-    /// What is wrong with an entry where it stands.
+    /// Checks an entry's hash and position, and returns the finding, if any.
     fn fault_of(&mut self, parsed: &ParsedEntry, leaf: &Hash) -> Option<String> {
         let header = &parsed.header;
         if header.shard != self.expected.shard {
@@ -171,12 +173,12 @@ impl Pass<'_, '_> {
     }
 
     fn grow(&mut self, index: u64, leaf: Hash) {
-        // That hashes are missing shows in the root.
+        // Missing gap hashes are detected later, as a root mismatch.
         self.tree.push(index, &mut vec![leaf]);
         self.compare_with_trusted();
     }
 
-    /// Compares the tree with what is known of it, when it has come so far.
+    /// Compares the tree with the trusted checkpoints whose size it has reached.
     fn compare_with_trusted(&mut self) {
         let size = self.tree.size();
         while let Some(known) = self.expected.known.pop_if(|known| known.size <= size) {
@@ -207,7 +209,6 @@ impl Pass<'_, '_> {
     }
 }
 
-/// A file's name, without the folder's.
 pub(super) fn name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }

@@ -1,4 +1,4 @@
-//! The e-mails of both releases.
+//! Renders e-mails as releases 0.2.0 and 0.3.0 did.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,7 +8,7 @@ use anyhow::Result;
 use super::room::{Entry, Release, Room};
 use super::{mime, wording};
 
-/// Release 0.3.0 only counted readers beyond this number.
+/// Above this number of readers, release 0.3.0 gave a count instead of a list.
 const MAX_RECIPIENTS: usize = 500;
 
 const KINDS_0_3: &[&str] = &[

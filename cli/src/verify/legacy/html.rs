@@ -1,4 +1,4 @@
-//! The room pages of both releases, and the index page of 0.3.0.
+//! Renders room pages as releases 0.2.0 and 0.3.0 did, and the index page of 0.3.0.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -23,7 +23,7 @@ article{padding:.5em .8em;border-top:1px solid #ddd;border-inline-start:4px soli
 table{width:100%;margin-bottom:2em;border-collapse:collapse;font-size:.875em}th,td{padding:.3em 1em .3em 0;border-bottom:1px solid #ddd;text-align:start;vertical-align:top}\
 caption{text-align:start;font-size:1.25em;font-weight:bold}</style>\n";
 
-/// The characters of a message that the index shows.
+/// The number of characters of a message that the index page shows.
 const EXCERPT_CHARS: usize = 100;
 
 const ENTITIES: [(&str, &str); 5] = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("\"", "&quot;"), ("'", "&#39;")];

@@ -1,4 +1,4 @@
-//! The MIME and ZIP encodings of both releases.
+//! The MIME and ZIP encodings of releases 0.2.0 and 0.3.0.
 
 use chrono::DateTime;
 use data_encoding::BASE64;
@@ -38,7 +38,7 @@ pub(super) fn date(time: &str) -> String {
     DateTime::parse_from_rfc3339(time).map(|time| time.to_rfc2822()).unwrap_or_default()
 }
 
-/// The last header of a part, and its body.
+/// Encodes a MIME part's body as base64, preceded by its `Content-Transfer-Encoding` header.
 pub(super) fn body(bytes: &[u8]) -> String {
     let mut out = "Content-Transfer-Encoding: base64\r\n\r\n".to_owned();
     out.extend(bytes.chunks(LINE_BYTES).map(|line| BASE64.encode(line) + "\r\n"));
@@ -81,7 +81,7 @@ fn crc32(bytes: &[u8]) -> u32 {
     !bytes.iter().fold(u32::MAX, |crc, byte| (crc >> 8) ^ table[usize::from(crc as u8 ^ *byte)])
 }
 
-/// An uncompressed archive of named files.
+/// Builds an uncompressed ZIP archive.
 pub(super) fn zip(files: &[(&str, Vec<u8>)]) -> Vec<u8> {
     let (mut out, mut directory) = (Vec::<u8>::new(), Vec::<u8>::new());
     for (name, bytes) in files {

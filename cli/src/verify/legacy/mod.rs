@@ -25,7 +25,8 @@ use self::room::{Release, Room};
 
 const _: () = assert!(LAYOUT == 1, "add the previous layout to this module, so that its exports still verify");
 
-/// Returns the files of these formats that differ, are missing or were added. Only 0.3.0 wrote `people`.
+/// Returns a finding for each file of `formats` that differs, is missing or was added. Only exports of 0.3.0 have
+/// `people`.
 pub(super) fn compare(
     folder: &Path,
     manifest: &Manifest,

@@ -48,9 +48,9 @@ pub(super) fn from_log(folder: &Path) -> Result<People> {
     Ok(serde_json::from_value(Value::Object(users.collect()))?)
 }
 
-/// Collects the names that a partial export's files state, because it has no other source. This proves no name, but the
-/// comparison then requires the same name for a user everywhere. It also reports the files that cannot be parsed here.
-/// `files` is sorted.
+/// Collects the user names stated in a partial export's rendered files, which are the only source. This proves no name,
+/// but the comparison then requires the same name for a user everywhere. Files that cannot be parsed here fail that
+/// comparison. `files` must be sorted.
 pub(super) fn from_renderings(
     folder: &Path,
     manifest: &Manifest,
@@ -132,7 +132,7 @@ impl StatedNames {
         Some(())
     }
 
-    /// Reads the name of the user whom an entry invites, removes or gives a role.
+    /// Extracts the name of the affected user from the text of an invitation, removal or role change.
     fn read_text(&mut self, entry: &Entry, text: &str) -> Option<()> {
         let user = entry.person.as_deref().filter(|_| matches!(entry.kind.as_str(), "invited" | "removed" | "role"))?;
         let pattern = describe_0_2(entry, "\0");

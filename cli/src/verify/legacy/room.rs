@@ -16,7 +16,7 @@ use hansard_export::production::Remark;
 use hansard_export::{Manifest, file_of, line};
 use serde::Deserialize;
 
-/// The total size up to which both releases embedded attachments in one file.
+/// The maximum total size of the attachments that releases 0.2.0 and 0.3.0 embedded in one file.
 pub(super) const MAX_EMBEDDED_BYTES: u64 = 70_000_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -112,7 +112,7 @@ impl Entry {
     }
 }
 
-/// Where a room's lines are. There is at least one.
+/// The location of a room's lines in the export. A room has at least one line.
 pub(super) struct Location {
     pub(super) id: String,
     first_time: String,
@@ -161,7 +161,7 @@ impl Location {
     }
 }
 
-/// The names of a room.
+/// A room's first name and its later names.
 pub(super) struct Titles {
     pub(super) first: String,
     pub(super) renamed: BTreeMap<u64, String>,

@@ -1,4 +1,4 @@
-//! The RSMF files of both releases.
+//! Renders RSMF files as releases 0.2.0 and 0.3.0 did.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
