@@ -1,4 +1,4 @@
-//! How commands reach a router: the options `--router`, `--token`, `--ca` and `--output`.
+//! The options with which commands connect to a router: `--router`, `--token`, `--ca` and `--output`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,13 +13,13 @@ use crate::exit::Failure;
 use crate::output::Output;
 use crate::output::waiting::waiting_for;
 
-/// How long a command retries a router that refuses connections: a restarted one is back by then.
+/// How long a command retries a router that refuses connections. This is long enough for a router to restart.
 const ABSENT: Duration = Duration::from_secs(1);
 
-/// The heading in `--help` for the options that all commands take; a command's own options come first.
+/// The `--help` heading for the options that all commands share. A command's own options are listed first.
 const CONNECTION: &str = "Common options";
 
-/// Where the cluster is, and who asks.
+/// The routers to connect to, the caller's token and the output format.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct ConnectArgs {
     /// Comma-separated router URLs, such as http://127.0.0.1:7500. If one fails, the next is tried.
@@ -39,7 +39,7 @@ pub(crate) struct ConnectArgs {
     pub(crate) output: Output,
 }
 
-/// For commands that change something.
+/// The option for safely retrying a command that changes state.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct RepeatArgs {
     /// Retry a command whose outcome was unknown, using the request id that it printed. The command takes effect at
@@ -56,7 +56,7 @@ impl RepeatArgs {
 }
 
 impl ConnectArgs {
-    /// The SDK's configuration; refused when no router or token was given.
+    /// Builds the SDK's configuration. Fails with a usage error if no router or token was given.
     pub(crate) fn config(&self) -> Result<Config> {
         if self.router.iter().all(String::is_empty) {
             return Err(Failure::usage(
@@ -87,7 +87,7 @@ impl ConnectArgs {
         Ok(config)
     }
 
-    /// Connects. It retries for as long as a send would, unless no router listens at all.
+    /// Connects to a router. Retries for up to 30 seconds, like a send, but fails sooner if no router is listening.
     pub(crate) async fn connect(&self) -> Result<Client> {
         let mut config = self.config()?;
         config.connect_deadline = Duration::from_secs(30);
@@ -100,7 +100,8 @@ impl ConnectArgs {
     }
 }
 
-/// Reads the token file again before every session, so that a long command stays admitted if the file is refreshed.
+/// Returns a token provider that reads the file again for each new session, so that a long-running command picks up a
+/// refreshed token.
 fn kept_in(file: &Path) -> Result<Token> {
     read_token(file)?;
     let file = file.to_owned();

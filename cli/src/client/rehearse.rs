@@ -1,5 +1,5 @@
-//! `hansard policy rehearse`: replays the record against a draft rule book, to show which people it would have
-//! separated and which messages it would have stopped.
+//! `hansard policy dry-run`: replays the audit log against a draft policy, to show which users it would have separated
+//! and which messages it would have blocked.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -18,32 +18,32 @@ use crate::output::{Output, print, render};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// A room as the record tells it.
+/// A room's state, reconstructed from the audit log.
 #[derive(Default)]
 struct Room {
     name: String,
     direct: bool,
     people: BTreeMap<PersonId, (Role, u64)>,
-    /// Who left by their own wish: an invitation alone does not bring them back.
+    /// Users who left voluntarily. An invitation does not make them members again until they accept it.
     left: BTreeSet<PersonId>,
-    /// Whom the book would not have let stay, as long as nobody comes or goes.
+    /// The members whom the policy would have excluded. This cache is cleared when the membership changes.
     parted: Option<BTreeSet<PersonId>>,
-    /// All of whom that was ever so within the days.
+    /// All users who would have been excluded at some point in the tested period.
     ever: BTreeSet<PersonId>,
-    /// Their messages, which would not have passed.
+    /// The number of messages from excluded users, which would have been blocked.
     stopped: u64,
-    /// Those of others, which they would not have read.
+    /// The number of messages from other members, which the excluded users would not have seen.
     unread: u64,
 }
 
-/// What the book says of people, by what `meta`'s record tells.
+/// Evaluates the draft policy against the users and groups that were replayed from the audit log of `meta`.
 struct Rules<'a> {
     book: &'a Book,
     rows: &'a MemRows,
     known: HashMap<PersonId, Segments>,
     now_us: i64,
     screen: Option<Screen>,
-    /// By the names of content rules: their answer, and in how many messages they would have found something.
+    /// The action of each content rule and the number of messages that it matched, keyed by rule name.
     finds: BTreeMap<String, (ContentAction, u64)>,
 }
 
@@ -56,7 +56,7 @@ impl Rules<'_> {
         })
     }
 
-    /// Looks at what was written, as a room's people would have read it.
+    /// Checks a message or edit against the content rules, with the room's members as readers, and counts the matches.
     fn look(&mut self, room: &Room, entry: &RecordEntry) {
         let Some(screen) = self.screen.take() else { return };
         let content = entry.content().and_then(|bytes| Content::decode(&bytes).ok()).unwrap_or_default();
@@ -64,7 +64,7 @@ impl Rules<'_> {
         if !found.is_empty() {
             let writer = self.of(entry.header.actor);
             let readers = room.people.keys().fold(Segments::NONE, |all, person| all.and(self.of(*person)));
-            // Each by itself, as it is each that is tried.
+            // Evaluate each matching rule separately, because the report counts matches per rule.
             for found in found.iter().filter_map(|rule| screen.judge(&[*rule], writer, readers)) {
                 self.finds.entry(found.rules).or_insert((found.answer, 0)).1 += 1;
             }
@@ -72,7 +72,7 @@ impl Rules<'_> {
         self.screen = Some(screen);
     }
 
-    /// Who may not be in a room with these people.
+    /// Returns the members whom the policy would exclude from the room.
     fn parted(&mut self, id: RoomId, room: &Room) -> BTreeSet<PersonId> {
         let people: Vec<PersonId> = room.people.keys().copied().collect();
         if let (true, [one, other]) = (room.direct, &people[..]) {
@@ -95,7 +95,7 @@ impl Rules<'_> {
     }
 }
 
-/// Tries a book on the last `days` of the record.
+/// Tests the policy in `text` against the last `days` days of the audit log, and prints the result.
 pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) -> anyhow::Result<()> {
     let draft = Draft::read(text).map_err(|error| Failure::refused(error.to_string()))?;
     let mut meta = Replay::default();
@@ -125,20 +125,20 @@ pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) 
     show(rows, rooms, &finds, output)
 }
 
-/// Reads a record to the end that it has now.
-async fn each(record: &Record, shard: ShardId, mut take: impl FnMut(RecordEntry)) -> anyhow::Result<()> {
+/// Calls `visit` for each entry of a shard's audit log, up to its current end.
+async fn each(record: &Record, shard: ShardId, mut visit: impl FnMut(RecordEntry)) -> anyhow::Result<()> {
     let end = record.size(shard).await?;
     let (mut follow, mut done) = (record.follow(shard, 0), 0);
     while done < end {
         for entry in follow.next().await? {
             done += 1;
-            take(entry);
+            visit(entry);
         }
     }
     Ok(())
 }
 
-/// Takes an entry of a room in.
+/// Applies an audit log entry to the room's state, and evaluates the entry if it is a message in the tested period.
 fn take(id: RoomId, room: &mut Room, entry: &RecordEntry, from_us: i64, rules: &mut Rules<'_>) {
     let header = &entry.header;
     let (role, since) = (header.role.unwrap_or(Role::Member), header.seq.unwrap_or_default());
@@ -157,10 +157,10 @@ fn take(id: RoomId, room: &mut Room, entry: &RecordEntry, from_us: i64, rules: &
             if let Some(name) = entry.content().and_then(|bytes| Content::decode(&bytes).ok()?.name) {
                 room.name = name;
             }
-            // Only owners rename a room, and whoever names a group talk becomes its owner.
+            // Only owners can rename a room, and the user who names a group DM becomes its owner.
             room.people.entry(header.actor).and_modify(|(role, _)| *role = Role::Owner);
         }
-        // What is in no place of the room hides it, and changes nothing for others.
+        // An entry without a seq only hides or unhides the room for its author, and does not change the membership.
         Kind::Joined | Kind::Left if header.seq.is_none() => return,
         Kind::Joined => {
             for who in [Some(header.actor), header.person].into_iter().flatten() {
@@ -209,7 +209,7 @@ fn group(rows: &MemRows, name: &str) -> Option<GroupId> {
     found.map(|(id, _)| id).or_else(|| name.parse().ok())
 }
 
-/// Somebody by a user name, an id or a subject.
+/// Finds a user by user name, id or token subject.
 fn find_person(rows: &MemRows, name: &str) -> Option<PersonId> {
     let Ok(named) = person_by_user_name(rows, name);
     let by_id = || name.parse::<PersonId>().ok().filter(|id| matches!(person(rows, *id), Ok(Some(_))));
@@ -278,8 +278,8 @@ fn show(
     let total = format!("Messages that would have been blocked: {stopped}. Users excluded: {people}. Rooms: {rooms}.");
     let lines = touched.iter().map(|(id, room)| {
         let name = if room.direct { "(direct message)" } else { room.name.as_str() };
-        let kept: Vec<String> = room.ever.iter().map(|who| display_name(rows, who)).collect();
-        vec![id.to_string(), name.to_owned(), kept.join(", "), room.stopped.to_string(), room.unread.to_string()]
+        let excluded: Vec<String> = room.ever.iter().map(|who| display_name(rows, who)).collect();
+        vec![id.to_string(), name.to_owned(), excluded.join(", "), room.stopped.to_string(), room.unread.to_string()]
     });
     render::table(&["room", "name", "excluded users", "messages blocked", "hidden from them"], lines)?;
     print::line(&total)

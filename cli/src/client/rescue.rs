@@ -1,4 +1,4 @@
-//! `hansard cluster rescue`, and how rescues are shown.
+//! `hansard cluster failover`, and the formatting of forced failovers for other commands.
 
 use clap::Args;
 use hansard_client::Client;
@@ -8,10 +8,9 @@ use super::{offices, operator};
 use crate::connect::ConnectArgs;
 use crate::output::render;
 
-/// For how long after its confirmation a failover is shown with its warning, in seconds.
+/// How long after approval a request is still shown with its data loss warning, in seconds.
 const JUST_CONFIRMED_S: i64 = 60;
 
-/// Which office is lost.
 #[derive(Debug, Args)]
 pub(crate) struct RescueArgs {
     /// The destroyed office: the `site` setting of its nodes.
@@ -27,7 +26,8 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: RescueArgs
     operator::show(client, options, &[act]).await
 }
 
-/// Tells the operators who request, list or approve a failover or an office's mode what it may lose.
+/// Warns about the data that a forced failover or an office's ack mode can lose. Operators see the warning when they
+/// create, list or approve such a request.
 pub(super) async fn warn_of_loss(client: &Client, acts: &[Act]) {
     let now_s = chrono::Utc::now().timestamp();
     let is_current = |act: &&Act| match act.state() {
@@ -57,13 +57,13 @@ pub(super) async fn warn_of_loss(client: &Client, acts: &[Act]) {
     }
 }
 
-/// What an act asks for, in words.
+/// Describes an approval request for a forced failover.
 pub(super) fn words(Rescue { office, gone }: &Rescue) -> String {
     let when = if *gone { "IMMEDIATELY (--gone)" } else { "after its lease expires" };
     format!("permanently remove office {office}, and fail over its shards {when}")
 }
 
-/// The line of the cluster's status.
+/// Formats the progress of a failover for `hansard cluster status`.
 pub(super) fn line(status: &RescueStatus) -> String {
     let office = status.rescue.as_ref().map_or("", |rescue| &rescue.office);
     let left = match status.left.map_or(0, |left| left.seconds + i64::from(left.nanos > 0)) {

@@ -4,7 +4,6 @@ use clap::{Args, Subcommand, ValueEnum};
 
 use crate::connect::{ConnectArgs, RepeatArgs};
 
-/// `room …`
 #[derive(Debug, Args)]
 pub(crate) struct RoomArgs {
     #[command(flatten)]
@@ -15,8 +14,7 @@ pub(crate) struct RoomArgs {
     pub(crate) command: RoomCommand,
 }
 
-/// What to do with rooms. A ROOM is an id (32 hexadecimal digits), or a name that only one of your rooms has. A PERSON is an id or the
-/// subject of the person's tokens.
+/// The subcommands of `hansard room`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RoomCommand {
     /// Create a room. If the output is not a terminal, prints only the room's id.
@@ -184,7 +182,7 @@ pub(crate) enum RoomCommand {
     },
 }
 
-/// A member's role.
+/// A member's role, as given on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum RoleName {
     /// Can read, post and manage the room.
@@ -195,7 +193,7 @@ pub(crate) enum RoleName {
     Guest,
 }
 
-/// Of what somebody wants to be notified.
+/// A room's notification level, as given on the command line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum NotifyName {
     /// Every message.

@@ -1,4 +1,4 @@
-//! `hansard room …` and `hansard dm`.
+//! `hansard room` and `hansard dm`.
 
 use std::io::{self, IsTerminal};
 
@@ -18,7 +18,7 @@ use crate::lookup::people::{NameCache, new_person_id, person_id, person_id_to_re
 use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
 use crate::output::{Output, print, render};
 
-/// How many entries a page asks for.
+/// The number of members to request per page.
 const PAGE: i32 = 1_000;
 
 impl From<RoleName> for Role {
@@ -42,7 +42,6 @@ impl From<NotifyName> for RoomNotify {
     }
 }
 
-/// Runs a room command.
 pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: RoomCommand) -> anyhow::Result<()> {
     let client = repeat.with(options.connect().await?);
     let may_revoke = matches!(
@@ -105,7 +104,8 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
             let (room, person) = (room_id(&client, &room).await?, person_id_to_restrict(&client, &person).await?);
             client.set_role(&room, &person, role.into()).await
         }
-        // Operators need not be in the room, so that a name says nothing to them.
+        // These commands take only a room id. Names are looked up among the caller's rooms, and an operator may not be
+        // a member.
         RoomCommand::Close { room, reason } => client.close_room(&room, &reason).await,
         RoomCommand::Owner { room, person, reason } => {
             let person = person_id(&client, &person).await?;
@@ -118,7 +118,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
     show_commit(options, &commit?)
 }
 
-/// Opens the direct room with somebody, or a group talk with several, or the caller's notes.
+/// Opens a DM with one user, a group DM with several users, or the caller's own notes.
 pub(crate) async fn dm(args: &DmArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let people = person_ids(&client, &args.people).await?;
@@ -136,7 +136,8 @@ pub(crate) async fn dm(args: &DmArgs) -> anyhow::Result<()> {
     show_made(&client, &args.options, talk.room.context("the response contains no room; please report this")?).await
 }
 
-/// Prints a room that is there now: for whoever takes the output into a variable its id alone, which the next command needs.
+/// Prints a room that was just created or opened. If table output goes to a pipe, prints only the id, so that a script
+/// can pass it to the next command.
 async fn show_made(client: &Client, options: &ConnectArgs, room: Room) -> anyhow::Result<()> {
     if options.output == Output::Table && !io::stdout().is_terminal() {
         return print::line(&room.id);
@@ -144,7 +145,7 @@ async fn show_made(client: &Client, options: &ConnectArgs, room: Room) -> anyhow
     show_rooms(client, options, &[room]).await
 }
 
-/// Prints where and when something was committed.
+/// Prints the room, seq and time of a committed change.
 pub(crate) fn show_commit(options: &ConnectArgs, commit: &Commit) -> anyhow::Result<()> {
     if commit.provisional {
         eprintln!("note: this change is provisional: it is saved in the room's office, and has no off-site copy yet");

@@ -1,4 +1,4 @@
-//! `hansard save` and `saved`.
+//! `hansard save` and `hansard saved`.
 
 use std::time::SystemTime;
 
@@ -12,10 +12,9 @@ use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, print, render};
 use crate::parse::timestamp;
 
-/// The most that a page may hold.
+/// The maximum number of items in one page.
 const PAGE: i32 = 1_000;
 
-/// `save ROOM SEQ`
 #[derive(Debug, Args)]
 pub(crate) struct SaveArgs {
     #[command(flatten)]
@@ -35,7 +34,7 @@ pub(crate) struct SaveArgs {
     remove: bool,
 }
 
-/// Saves a message, or takes it off the list.
+/// Adds a message to the caller's saved list, or removes it.
 pub(crate) async fn save(args: &SaveArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;

@@ -1,4 +1,4 @@
-//! `hansard scheduled`, and the options by which `send` and `reply` say something later.
+//! `hansard scheduled`, and the options with which `send` and `reply` schedule a message.
 
 use anyhow::{Context, Result};
 use chrono::{DateTime, Datelike, Utc, Weekday};
@@ -17,10 +17,10 @@ use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
 use crate::parse::timestamp;
 
-/// The hour of the day that counts as somebody's morning.
+/// The local hour at which `--morning-of` sends a message.
 const MORNING_HOUR: u32 = 9;
 
-/// When a message is to be sent.
+/// The options for scheduling a message.
 #[derive(Debug, Args)]
 pub(crate) struct LaterArgs {
     /// Schedule the message: a duration such as 2h, or a time such as "2027-03-01 09:00". The policy in effect at that
@@ -33,7 +33,7 @@ pub(crate) struct LaterArgs {
 }
 
 impl LaterArgs {
-    /// The time that was asked for; none means now.
+    /// Returns the time for which the message is scheduled, or `None` to send it now.
     pub(super) async fn time(&self, client: &Client) -> Result<Option<Timestamp>> {
         let Some(name) = &self.morning_of else { return Ok(self.at) };
         let people = client.get_people(&[person_id(client, name).await?]).await?;
@@ -54,7 +54,6 @@ fn next_morning(now: DateTime<Tz>) -> Option<DateTime<Tz>> {
         .find(|morning| *morning > now)
 }
 
-/// `scheduled …`
 #[derive(Debug, Args)]
 pub(crate) struct ScheduledArgs {
     #[command(flatten)]
@@ -83,7 +82,7 @@ enum ScheduledCommand {
     },
 }
 
-/// Lists the caller's scheduled messages, the earliest first, or takes one back.
+/// Lists the caller's scheduled messages, earliest first, or confirms or cancels a scheduled message.
 pub(crate) async fn run(args: &ScheduledArgs) -> Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     if let Some(ScheduledCommand::Cancel { room, seq }) = &args.command {
@@ -123,13 +122,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_morning_is_that_of_the_next_working_day_there() {
+    fn next_morning_is_on_next_weekday_in_recipient_time_zone() {
         let morning = |now: &str, zone: Tz| {
             next_morning(DateTime::parse_from_rfc3339(now).unwrap().with_timezone(&zone)).unwrap().to_rfc3339()
         };
         assert_eq!(morning("2026-03-02T22:00:00Z", Tz::Asia__Kolkata), "2026-03-03T09:00:00+05:30");
         assert_eq!(morning("2026-03-03T03:30:00Z", Tz::Asia__Kolkata), "2026-03-04T09:00:00+05:30");
-        // The clocks change on that weekend.
+        // Daylight saving time starts on this weekend.
         assert_eq!(morning("2026-03-06T17:00:00-07:00", Tz::America__Denver), "2026-03-09T09:00:00-06:00");
     }
 }

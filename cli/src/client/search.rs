@@ -8,13 +8,13 @@ use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{rooms, titles};
 use crate::output::{Output, render};
 
-/// The most that a page may hold.
+/// The maximum number of search results in one page.
 const PAGE: usize = 100;
 
-/// Seconds by which the index may be behind without a word about it.
+/// The command prints a note if the search index lags by more than this many seconds.
 const FRESH_S: i64 = 10;
 
-/// Prints what was found.
+/// Runs the search and prints the results.
 pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let (mut hits, most) = (Vec::<SearchHit>::new(), args.limit as usize);

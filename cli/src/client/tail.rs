@@ -1,4 +1,4 @@
-//! `hansard tail`: follows a room and prints its events. `history` and `thread` print theirs in the same way.
+//! `hansard tail`: follows a room and prints its events. `history` and `thread` use the same printer.
 
 use hansard_client::{
     Client, Item, Start,
@@ -11,10 +11,10 @@ use crate::lookup::people::NameCache;
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
 
-/// How many items are printed with names from one call.
+/// The maximum number of items whose user names are fetched in one call.
 const BATCH: usize = 256;
 
-/// Prints a room's events as they come, until told to stop.
+/// Prints a room's events as they arrive, until `--count` is reached or the command is interrupted.
 pub(crate) async fn run(args: &TailArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let start = match args.from {
@@ -38,7 +38,7 @@ pub(crate) async fn run(args: &TailArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Prints events and what stands in their place.
+/// Prints events and gaps.
 pub(crate) struct Printer {
     pub(crate) output: Output,
     pub(crate) names: NameCache,
@@ -66,7 +66,7 @@ impl Printer {
         }
     }
 
-    /// Prints an event, and what people react to it with.
+    /// Prints an event and its reactions.
     pub(crate) fn event(&self, event: &Event, reactions: &[ReactionCount]) -> anyhow::Result<()> {
         if self.output == Output::Table {
             let (sender, person) = (self.names.show(&event.sender), self.names.show(&event.person));
@@ -90,7 +90,6 @@ impl Printer {
         print::line(&serde_json::to_string(&object)?)
     }
 
-    /// Prints a gap.
     pub(crate) fn gap(&self, gap: &Gap) -> anyhow::Result<()> {
         if self.output == Output::Table {
             let why = match gap.reason() {
@@ -99,7 +98,7 @@ impl Printer {
                 GapReason::Retention => "expired",
                 GapReason::Erased => "erased",
                 GapReason::Lost => {
-                    // The range is mostly numbers that were never used, so it does not measure the loss.
+                    // Most seqs in the range were never used, so printing the range would overstate the loss.
                     return print::line("-- event numbers jump here because of a restore or a failover");
                 }
                 GapReason::Unspecified => "not shown",
@@ -108,7 +107,7 @@ impl Printer {
         }
         let mut object = render::object(gap)?;
         object.insert("kind".into(), "gap".into());
-        // What every line has: where the reader is, and, as there is no sender and no text, empty ones.
+        // Add the fields that every output line has: `seq` as the reader's position, and an empty `sender` and `text`.
         object.insert("seq".into(), gap.to_seq.to_string().into());
         for absent in ["sender", "text"] {
             object.insert(absent.into(), "".into());

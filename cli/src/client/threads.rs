@@ -16,11 +16,11 @@ use crate::lookup::people::{NameCache, person_id};
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
 
-/// The most that a page may hold.
+/// The maximum number of events in one page.
 const PAGE: u32 = 1_000;
 
 impl MentionArgs {
-    /// A draft with whom it mentions, people by name or id, and with the writer's yes.
+    /// Builds a draft with the given mentions, resolving user and group names to ids, and applies `--confirmed`.
     pub(crate) async fn draft(&self, client: &Client, text: &str) -> anyhow::Result<Draft> {
         let mentions_nobody = self.mention.is_empty() && self.mention_group.is_empty() && !self.mention_all;
         if mentions_nobody && text.split_whitespace().any(|word| word.len() > 1 && word.starts_with('@')) {
@@ -40,7 +40,7 @@ impl MentionArgs {
     }
 }
 
-/// Says something in reply to a message.
+/// Sends a reply to a message.
 pub(crate) async fn reply(args: &ReplyArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let room = room_id(&client, &args.room).await?;
@@ -48,7 +48,7 @@ pub(crate) async fn reply(args: &ReplyArgs) -> anyhow::Result<()> {
     say(&client, &args.options, &room, &draft, args.later.time(&client).await?).await
 }
 
-/// Prints a thread, oldest first, as it reads now.
+/// Prints a thread, oldest first, with the current text of each message.
 pub(crate) async fn thread(args: &ThreadArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let room = room_id(&client, &args.room).await?;
@@ -73,7 +73,7 @@ pub(crate) async fn thread(args: &ThreadArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Pins a message, or takes the pin away.
+/// Pins or unpins a message.
 pub(crate) async fn pin(args: &PinArgs) -> anyhow::Result<()> {
     let client = args.repeat.with(args.options.connect().await?);
     let commit = client.pin(&room_id(&client, &args.room).await?, args.seq, args.remove).await?;
@@ -93,7 +93,7 @@ async fn show(client: &Client, options: &ConnectArgs, events: &[Event]) -> anyho
     events.iter().try_for_each(|event| printer.event(event, &[]))
 }
 
-/// Prints what was said to the caller, newest first.
+/// Prints the messages that mention the caller, newest first.
 pub(crate) async fn mentions(args: &MentionsArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let all = pages::first(args.limit as usize, async |size, token| {

@@ -1,4 +1,5 @@
-//! The authority of a development cluster, and the certificates by which its processes know each other's roles.
+//! The certificate authority (CA) of a development cluster. It issues the certificates with which the processes prove
+//! their roles to each other.
 
 use anyhow::{Context, Result};
 use hansard_runtime::net::{Role, office_name};
@@ -9,13 +10,13 @@ use rcgen::{
 use super::layout::Layout;
 use crate::os::files;
 
-/// Certificates that this cluster makes for itself.
+/// A self-signed CA that issues the cluster's certificates.
 pub(crate) struct Ca {
     issuer: Issuer<'static, KeyPair>,
 }
 
 impl Ca {
-    /// Reads the authority's key, or makes key and certificate.
+    /// Loads the CA's key, first creating the key and the certificate if either is missing.
     pub(crate) fn load_or_create(layout: &Layout) -> Result<Self> {
         let (cert, key) = (layout.ca_cert(), layout.ca_key());
         if !cert.exists() || !key.exists() {
@@ -26,11 +27,12 @@ impl Ca {
         }
         let pem = std::fs::read_to_string(&key).with_context(|| format!("cannot read {}", key.display()))?;
         let pair = KeyPair::from_pem(&pem).with_context(|| format!("{} is not a PEM private key", key.display()))?;
-        // Its name and key are all that an issued certificate takes from the authority, and both are known.
+        // Issuing needs only the CA's name and key. The name is constant, so the stored certificate does not have to be
+        // parsed.
         Ok(Self { issuer: Issuer::new(params()?, pair) })
     }
 
-    /// Makes the certificate and the key of the process `name`, unless they are there.
+    /// Creates the certificate and key of the process `name`, unless they exist.
     pub(crate) fn ensure(&self, layout: &Layout, name: &str, role: Role, office: Option<&str>) -> Result<()> {
         let (cert, key) = (layout.cert(name), layout.key(name));
         if cert.exists() && key.exists() {
@@ -67,7 +69,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn certificates_of_two_starts_know_each_other() {
+    async fn certificates_issued_before_and_after_reload_trust_each_other() {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();

@@ -1,5 +1,5 @@
-//! The socket through which `hansard dev restart`, `kill`, `cut` and the others reach a running `hansard dev`.
-//! Request and response are a line of JSON each.
+//! The control socket through which `hansard dev restart`, `kill`, `partition` and other subcommands reach a running
+//! `hansard dev`. Each request and response is one line of JSON.
 
 use std::fs::File;
 use std::io;
@@ -16,24 +16,24 @@ use tokio::sync::{mpsc, oneshot};
 use super::layout::Layout;
 use super::supervisor::{ChildStatus, ReplySender};
 
-/// The longest request and answer, bytes.
+/// The maximum size of a request or response, in bytes.
 const LINE_BYTES: u64 = 1 << 20;
-/// The longest that an answer may take; a restart drains, replays and gets ready.
+/// How long to wait for a response. A restart has to drain the process, replay its log and wait until it is ready.
 const ANSWER_BOUND: Duration = Duration::from_secs(150);
 
-/// What can be asked.
+/// A request on the control socket.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Request {
     Restart(String),
-    /// A node, with the id that it is to give up.
+    /// Restarts the named node as a new node, giving up this node id.
     Rejoin(String, u64),
     Kill(String),
     Office(String, OfficeCommand),
     Status,
 }
 
-/// What can be done to an office.
+/// A fault to inject into an office, or its repair.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum OfficeCommand {
@@ -43,7 +43,7 @@ pub(super) enum OfficeCommand {
     Burn,
 }
 
-/// What is answered.
+/// A response on the control socket.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 enum Response {
@@ -54,36 +54,38 @@ enum Response {
 
 /// A request for the supervisor, with the channel for its reply.
 pub(super) enum ControlCommand {
-    /// The process, and the id that the node is to give up, if any.
+    /// Restarts the named process. If a node id is given, the node gives it up and rejoins as a new node.
     Restart(String, Option<u64>, ReplySender),
     Kill(String, ReplySender),
     Office(String, OfficeCommand, ReplySender),
     Status(oneshot::Sender<Vec<ChildStatus>>),
 }
 
-/// The socket's path by way of the open directory, because a socket's path may have 107 bytes and no more.
+/// Returns the open directory and a short socket path that goes through its file descriptor, because a socket path is
+/// limited to 107 bytes.
 fn socket(layout: &Layout) -> io::Result<(File, PathBuf)> {
     let directory = File::open(layout.dev())?;
     let path = PathBuf::from(format!("/proc/self/fd/{}/control.sock", directory.as_raw_fd()));
     Ok((directory, path))
 }
 
-/// Listens; what is asked comes out of the channel. The directory lets in nobody but the owner.
+/// Listens on the control socket, and returns the channel that receives its requests. The directory's permissions
+/// restrict access to its owner.
 pub(super) fn listen(layout: &Layout) -> Result<mpsc::Receiver<ControlCommand>> {
     let (_directory, path) = socket(layout)?;
-    // The lock is held: a socket that is there is a leftover.
+    // This process holds the data directory's lock, so an existing socket is left over from an earlier run.
     let _ = std::fs::remove_file(&path);
     let listener = UnixListener::bind(&path).context("cannot create the control socket")?;
     let (sender, commands) = mpsc::channel(8);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            tokio::spawn(answer(stream, sender.clone()));
+            tokio::spawn(serve_connection(stream, sender.clone()));
         }
     });
     Ok(commands)
 }
 
-async fn answer(mut stream: UnixStream, commands: mpsc::Sender<ControlCommand>) {
+async fn serve_connection(mut stream: UnixStream, commands: mpsc::Sender<ControlCommand>) {
     let mut line = String::new();
     let (reader, mut writer) = stream.split();
     if BufReader::new(reader.take(LINE_BYTES)).read_line(&mut line).await.is_err() {
@@ -97,7 +99,7 @@ async fn answer(mut stream: UnixStream, commands: mpsc::Sender<ControlCommand>) 
     };
     let mut text = serde_json::to_vec(&response).unwrap_or_default();
     text.push(b'\n');
-    // The requesting command may have ended.
+    // The requesting command may have exited.
     let _ = writer.write_all(&text).await;
 }
 
@@ -118,7 +120,7 @@ async fn respond(request: Request, commands: &mpsc::Sender<ControlCommand>) -> O
     Some(answer.await.ok()?.map_or_else(Response::Failed, Response::Done))
 }
 
-/// Restarts a process of the cluster that runs on `layout`; returns what to tell the person.
+/// Restarts a process of the cluster that runs in `layout`. Returns the text to print.
 pub(super) async fn restart(layout: &Layout, name: &str, rejoin: Option<u64>) -> Result<String> {
     let name = name.to_owned();
     let request = match rejoin {
@@ -128,12 +130,12 @@ pub(super) async fn restart(layout: &Layout, name: &str, rejoin: Option<u64>) ->
     perform(layout, &request).await
 }
 
-/// Ends a process of the cluster that runs on `layout` as a crash does; returns what to tell the person.
+/// Kills a process of the cluster that runs in `layout`, to simulate a crash. Returns the text to print.
 pub(super) async fn kill(layout: &Layout, name: &str) -> Result<String> {
     perform(layout, &Request::Kill(name.to_owned())).await
 }
 
-/// Cuts, joins or burns an office of the cluster that runs on `layout`; returns what to tell the person.
+/// Partitions, reconnects or destroys an office of the cluster that runs in `layout`. Returns the text to print.
 pub(super) async fn office(layout: &Layout, name: String, command: OfficeCommand) -> Result<String> {
     perform(layout, &Request::Office(name, command)).await
 }
@@ -146,7 +148,7 @@ async fn perform(layout: &Layout, request: &Request) -> Result<String> {
     }
 }
 
-/// What the processes of the cluster that runs on `layout` do.
+/// Returns the status of each process of the cluster that runs in `layout`.
 pub(super) async fn status(layout: &Layout) -> Result<Vec<ChildStatus>> {
     match ask(layout, &Request::Status).await? {
         Response::Status(children) => Ok(children),
@@ -177,7 +179,7 @@ mod tests {
     use crate::os::files;
 
     #[tokio::test]
-    async fn questions_get_their_answers_however_long_the_path() {
+    async fn control_requests_work_with_long_data_directory_path() {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(&directory.path().join("x".repeat(120)));
         let error = restart(&layout, "node2", None).await.unwrap_err().to_string();
@@ -190,7 +192,7 @@ mod tests {
                     ControlCommand::Restart(name, None, answer) if name == "node2" => {
                         answer.send(Ok("it runs".into())).unwrap()
                     }
-                    ControlCommand::Restart(_, Some(7), answer) => answer.send(Ok("it begins anew".into())).unwrap(),
+                    ControlCommand::Restart(_, Some(7), answer) => answer.send(Ok("it rejoined".into())).unwrap(),
                     ControlCommand::Restart(_, _, answer) => answer.send(Err("there is none".into())).unwrap(),
                     ControlCommand::Kill(name, answer) => answer.send(Ok(format!("{name} is dead"))).unwrap(),
                     ControlCommand::Office(name, _, answer) => answer.send(Ok(format!("{name} is back"))).unwrap(),
@@ -199,7 +201,7 @@ mod tests {
             }
         });
         assert_eq!(restart(&layout, "node2", None).await.unwrap(), "it runs");
-        assert_eq!(restart(&layout, "node2", Some(7)).await.unwrap(), "it begins anew");
+        assert_eq!(restart(&layout, "node2", Some(7)).await.unwrap(), "it rejoined");
         assert!(restart(&layout, "node9", None).await.unwrap_err().to_string().contains("there is none"));
         assert_eq!(kill(&layout, "node2").await.unwrap(), "node2 is dead");
         assert_eq!(office(&layout, "denver".into(), OfficeCommand::Join).await.unwrap(), "denver is back");

@@ -4,15 +4,15 @@ use std::path::{Path, PathBuf};
 
 use crate::output::print::shell_word;
 
-/// The data directory of a development cluster: `node1` and so on hold the nodes' data, `logs` what the processes said,
-/// `dev` everything else.
+/// The data directory of a development cluster. `node1`, `node2` and so on hold the nodes' data, `logs` holds the
+/// processes' output, and `dev` holds everything else.
 #[derive(Debug, Clone)]
 pub(crate) struct Layout {
     data: PathBuf,
 }
 
 impl Layout {
-    /// The layout under `data`, as an absolute path where there is a current directory.
+    /// Creates the layout under `data`. The path is made absolute if the current directory is known.
     pub(crate) fn new(data: &Path) -> Self {
         Self { data: std::path::absolute(data).unwrap_or_else(|_| data.to_owned()) }
     }
@@ -21,7 +21,7 @@ impl Layout {
         &self.data
     }
 
-    /// What to add to a command so that it finds this cluster from the current directory.
+    /// Returns the `--data` flag to append to a printed command, or an empty string for the default directory.
     pub(crate) fn flag(&self) -> String {
         if Self::new(Path::new("./data")).data == self.data {
             String::new()
@@ -30,7 +30,7 @@ impl Layout {
         }
     }
 
-    /// Certificates, keys, tokens, and the control socket.
+    /// The directory for certificates, keys, tokens and the control socket.
     pub(crate) fn dev(&self) -> PathBuf {
         self.data.join("dev")
     }
@@ -39,37 +39,37 @@ impl Layout {
         self.data.join("logs")
     }
 
-    /// A node's own data.
+    /// A node's data directory.
     pub(crate) fn node_data(&self, name: &str) -> PathBuf {
         self.data.join(name)
     }
 
-    /// The index by which people search.
+    /// The directory of the search index.
     pub(crate) fn search(&self) -> PathBuf {
         self.data.join("search")
     }
 
-    /// An office's own index.
+    /// The directory of an office's own search index.
     pub(crate) fn search_of(&self, office: &str) -> PathBuf {
         self.data.join(format!("search-{office}"))
     }
 
-    /// There if the cluster has offices; it holds the name of the one that has burnt, or nothing.
+    /// The marker file of a cluster with offices. It contains the name of the destroyed office, or is empty.
     pub(crate) fn offices(&self) -> PathBuf {
         self.dev().join("offices")
     }
 
-    /// The store of files that people send.
+    /// The directory of the store for attached files.
     pub(crate) fn files(&self) -> PathBuf {
         self.data.join("files")
     }
 
-    /// A process's log.
+    /// A process's log file.
     pub(crate) fn log(&self, name: &str) -> PathBuf {
         self.logs().join(format!("{name}.log"))
     }
 
-    /// A process's settings.
+    /// A process's settings file.
     pub(crate) fn config(&self, name: &str) -> PathBuf {
         self.dev().join(format!("{name}.toml"))
     }
@@ -82,7 +82,7 @@ impl Layout {
         self.dev().join(format!("{name}.key"))
     }
 
-    /// The certificate of the authority that all certificates here come from.
+    /// The certificate of the CA that issues all certificates in this directory.
     pub(crate) fn ca_cert(&self) -> PathBuf {
         self.cert("ca")
     }
@@ -96,7 +96,7 @@ impl Layout {
         self.dev().join("signing.key")
     }
 
-    /// The key with which the nodes seal what they store, if they do.
+    /// The cluster key, which exists if encryption at rest is enabled.
     pub(crate) fn cluster_key(&self) -> PathBuf {
         self.key("cluster")
     }
@@ -109,17 +109,17 @@ impl Layout {
         self.dev().join(format!("{person}.token"))
     }
 
-    /// Which ports the processes had last, so that a restart keeps its addresses.
+    /// The file that records the ports of the last run, so that a restarted cluster keeps its addresses.
     pub(crate) fn ports(&self) -> PathBuf {
         self.dev().join("ports.json")
     }
 
-    /// The processes that run, for a start after this one was killed.
+    /// The file that lists the running processes, so that the next start can find them if `hansard dev` was killed.
     pub(crate) fn pids(&self) -> PathBuf {
         self.dev().join("pids.json")
     }
 
-    /// Held by the one `hansard dev` that may run here.
+    /// The lock file that allows only one `hansard dev` to run in this directory.
     pub(crate) fn lock(&self) -> PathBuf {
         self.dev().join("lock")
     }
@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_directory_is_one_word_of_a_printed_command() {
+    fn data_flag_quotes_directory_as_one_shell_word() {
         assert_eq!(Layout::new(Path::new("data")).flag(), "");
         assert_eq!(Layout::new(Path::new("/srv/data")).flag(), " --data /srv/data");
         let flag = Layout::new(Path::new("/srv/my team's data")).flag();

@@ -184,7 +184,7 @@ enum DevCommand {
     },
 }
 
-/// Runs the cluster, or talks to the one that runs.
+/// Runs the cluster, or sends a subcommand to the running cluster.
 pub(crate) async fn run(args: DevArgs) -> Result<Exit> {
     match args.command {
         None => run::run(args.run).await?,

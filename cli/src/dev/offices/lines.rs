@@ -1,5 +1,5 @@
-//! The lines between offices: forwarders that hold each byte for as long as it would travel, or for as long as a cut
-//! lasts.
+//! Simulated WAN links between offices: TCP forwarders that delay each byte by the link's latency, and hold it for the
+//! duration of a network partition.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -18,17 +18,18 @@ use super::outages::{Direction, Outages};
 use super::setup::{OFFICES, ROUND_TRIPS_MS};
 use crate::dev::plan::Plan;
 
-/// Bytes in one held piece.
+/// The maximum size of one delayed chunk, in bytes.
 const PIECE: usize = 16 << 10;
-/// Pieces under way in one direction of a connection: 32 MiB, more than any window that waits for answers.
+/// The maximum number of chunks in flight in one direction of a connection. This is 32 MiB, more than any flow control
+/// window.
 const PIECES: usize = 2_048;
-/// The pause after a failed accept, so that it does not spin.
+/// The pause after a failed accept, which prevents a busy loop.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// When a piece arrives, and its bytes; none are the end of the stream.
+/// A chunk's delivery time and its bytes. An empty chunk marks the end of the stream.
 type Piece = (Instant, Bytes);
 
-/// The forwarders from each office to each node of the others.
+/// The forwarders from each office to each node of the other offices.
 pub(in crate::dev) struct Lines {
     outages: watch::Sender<Outages>,
     reach: BTreeMap<&'static str, Vec<String>>,
@@ -47,7 +48,8 @@ impl Lines {
         Ok(lines)
     }
 
-    /// Listens at the first of `ends` for connections to `to`, which is at the second.
+    /// Starts a forwarder from the office `ends[0]` to the address `to` in the office `ends[1]`. Returns the
+    /// forwarder's address.
     async fn forward(&self, ends: [&'static str; 2], to: String) -> io::Result<SocketAddr> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
         let address = listener.local_addr()?;
@@ -65,12 +67,12 @@ impl Lines {
         Ok(address)
     }
 
-    /// The setting `reach` of the processes in an office.
+    /// Returns the `reach` setting for the processes in an office.
     pub(in crate::dev) fn reach(&self, office: &str) -> &[String] {
         self.reach.get(office).map_or(&[], Vec::as_slice)
     }
 
-    /// From now on nothing gets to or from the office, and nobody is told so.
+    /// Silently blocks all traffic to and from the office.
     pub(super) fn cut(&self, office: &'static str) {
         self.outages.send_if_modified(|outages| outages.isolated.insert(office));
     }
@@ -89,17 +91,17 @@ impl Lines {
         self.outages.borrow().clone()
     }
 
-    /// The state of an office's links, for `hansard dev status`.
+    /// Describes the state of an office's links, for `hansard dev status`.
     pub(in crate::dev) fn describe(&self, office: &str) -> String {
         self.outages.borrow().describe(office)
     }
 }
 
-/// The line between two offices.
+/// The simulated WAN link from one office to another.
 #[derive(Clone)]
 struct Line {
     ends: [&'static str; 2],
-    /// One way.
+    /// The one-way latency.
     delay: Duration,
     outages: watch::Receiver<Outages>,
 }
@@ -111,14 +113,14 @@ impl Line {
         let (outward, outward_due) = mpsc::channel(PIECES);
         let mut sending = pin!(self.take(near_read, outward));
         let connecting = async {
-            // The handshake of TCP takes a round trip, and the first bytes then still have their way to go.
+            // The TCP handshake takes a round trip, and the first bytes then need another one-way delay.
             sleep(self.delay * 3).await;
             self.wait_until(|outages| outages.connects(self.ends)).await;
             TcpStream::connect(&to).await
         };
         let far = tokio::select! {
             far = connecting => far?,
-            // The caller has given up.
+            // The caller closed the connection.
             () = &mut sending => return Ok(()),
         };
         far.set_nodelay(true)?;
@@ -145,7 +147,8 @@ impl Line {
         }
     }
 
-    /// Dropping `to` ends the stream there.
+    /// Writes each chunk to `to` once it is due and the direction is not blocked. Returning drops `to`, which ends the
+    /// receiver's stream.
     async fn deliver(&self, direction: Direction, mut under_way: mpsc::Receiver<Piece>, mut to: OwnedWriteHalf) {
         while let Some((due, bytes)) = under_way.recv().await {
             sleep_until(due).await;
@@ -157,7 +160,7 @@ impl Line {
     }
 
     async fn wait_until(&self, is_open: impl FnMut(&Outages) -> bool) {
-        // It fails only when the cluster stops.
+        // The wait fails only when the cluster stops.
         let _ = self.outages.clone().wait_for(is_open).await;
     }
 }
@@ -167,7 +170,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_one_way_failure_blocks_one_direction_and_new_connections() {
+    async fn one_way_failure_blocks_one_direction_and_new_connections() {
         let lines = Lines { outages: watch::Sender::default(), reach: BTreeMap::new() };
         let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = lines.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
@@ -188,7 +191,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn bytes_take_their_time_and_a_cut_holds_them_without_a_word() {
+    async fn partition_silently_holds_bytes_until_link_is_repaired() {
         let lines = Lines { outages: watch::Sender::default(), reach: BTreeMap::new() };
         let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let way = lines.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
@@ -207,9 +210,9 @@ mod tests {
         drop(near);
         let mut new = TcpStream::connect(way).await.unwrap();
         tokio::select! {
-            _ = far.read_u8() => panic!("an open connection goes on, or ends"),
-            _ = node.accept() => panic!("a new connection gets through"),
-            _ = new.read_u8() => panic!("a new connection is refused"),
+            _ = far.read_u8() => panic!("an open connection delivered data or closed during the partition"),
+            _ = node.accept() => panic!("a new connection was forwarded during the partition"),
+            _ = new.read_u8() => panic!("a new connection was closed during the partition"),
             () = sleep(Duration::from_millis(200)) => {}
         }
         lines.join("boston");

@@ -1,6 +1,7 @@
-//! `hansard dev --offices`: three offices at their real distances, whose lines can be cut.
+//! `hansard dev --offices`: three offices with realistic latencies, whose WAN links can be blocked.
 //!
-//! Nodes and routers know nothing of it. The supervisor forwards between the offices, and they find it by `reach`.
+//! Nodes and routers are unaware of the simulation. Their `reach` setting routes traffic between offices through
+//! forwarders in the supervisor.
 
 mod lines;
 mod outages;
@@ -26,12 +27,12 @@ pub(super) struct Offices {
     pub(super) lines: Lines,
     pub(super) setup: DemoSetup,
     layout: Layout,
-    /// The demo traffic during a fault. The lock serializes `cut` and `join`.
+    /// The demo traffic during a fault. The lock serialises `isolate` and `repair`.
     traffic: Mutex<Option<Talk>>,
 }
 
 impl Offices {
-    /// Starts to forward between the offices of `plan`.
+    /// Starts forwarding traffic between the offices of `plan`.
     pub(super) async fn start(layout: &Layout, plan: &Plan, tokens: &BTreeMap<String, String>) -> Result<Arc<Self>> {
         let lines = Lines::start(plan).await.context("cannot set up the links between the offices")?;
         if let Some(office) = burnt(layout)? {
@@ -56,7 +57,7 @@ impl Offices {
         ))
     }
 
-    /// Fails the link between two offices, or only its direction towards `office`. Returns the text to print.
+    /// Blocks the link between two offices, or only its direction towards `office`. Returns the text to print.
     pub(super) async fn cut_link(&self, office: &str, from: &str, one_way: bool, quiet: bool) -> Result<String> {
         let (office, from) = (self.standing(office)?, self.standing(from)?);
         if office == from {
@@ -123,7 +124,8 @@ impl Offices {
         Ok(text)
     }
 
-    /// Notes for good that an office has burnt, and cuts its line. Its processes and data are the supervisor's.
+    /// Permanently marks an office as destroyed, and blocks its links. The supervisor kills its processes and deletes
+    /// their data.
     pub(super) fn burn(&self, office: &str) -> Result<&'static str> {
         let office = self.standing(office)?;
         if let Some(first) = burnt(&self.layout)? {
@@ -131,14 +133,14 @@ impl Offices {
         }
         files::write(&self.layout.offices(), office.as_bytes())?;
         self.lines.cut(office);
-        // If a join is under way, it has taken the traffic.
+        // If the lock is held by a repair in progress, that repair has already taken the traffic.
         if let Ok(mut traffic) = self.traffic.try_lock() {
             *traffic = None;
         }
         Ok(office)
     }
 
-    /// The office of this name, unless it has burnt.
+    /// Resolves an office name. Fails if the office is unknown or destroyed.
     fn standing(&self, name: &str) -> Result<&'static str> {
         let office = setup::office(name)?;
         if burnt(&self.layout)? == Some(office) {
@@ -148,14 +150,15 @@ impl Offices {
     }
 }
 
-/// The office that has burnt, if any.
+/// Returns the destroyed office, if any.
 pub(super) fn burnt(layout: &Layout) -> Result<Option<&'static str>> {
     let path = layout.offices();
     let text = std::fs::read_to_string(&path).with_context(|| format!("cannot read {}", path.display()))?;
     Ok(OFFICES.into_iter().find(|office| *office == text))
 }
 
-/// Notes in a new data directory whether it has offices, and refuses one that was made the other way.
+/// Records in a new data directory whether the cluster has offices. Fails if an existing cluster was created in the
+/// other mode.
 pub(super) fn settle(layout: &Layout, wanted: bool) -> Result<()> {
     let data = layout.data().display();
     match (layout.offices().exists(), wanted) {
@@ -176,7 +179,7 @@ mod tests {
 
     // Promise bad-input-is-refused.
     #[test]
-    fn a_data_directory_has_offices_or_none_for_good() {
+    fn data_directory_rejects_change_of_offices_mode() {
         for offices in [true, false] {
             let directory = tempfile::tempdir().unwrap();
             let layout = Layout::new(directory.path());
