@@ -1,4 +1,4 @@
-//! The command line as a person types it.
+//! The client commands of the CLI: output, errors and exit codes.
 
 use std::{
     io::{BufRead, BufReader},
@@ -18,13 +18,13 @@ fn create(cluster: &Cluster, name: &str) -> String {
     room["id"].as_str().expect("an id").to_owned()
 }
 
-/// A number that ProtoJSON may write as text.
+/// Parses a number, which ProtoJSON may encode as a string.
 fn number(value: &Value) -> u64 {
-    value.as_u64().or_else(|| value.as_str()?.parse().ok()).unwrap_or_else(|| panic!("{value} is no number"))
+    value.as_u64().or_else(|| value.as_str()?.parse().ok()).unwrap_or_else(|| panic!("{value} is not a number"))
 }
 
 #[test]
-fn a_message_goes_from_one_office_to_the_other() {
+fn tail_receives_a_message_sent_through_another_router() {
     let cluster = shared();
     let room = create(cluster, "general");
     cluster.run("alice", 0, &["room", "invite", &room, "bob"]);
@@ -35,7 +35,7 @@ fn a_message_goes_from_one_office_to_the_other() {
     assert_eq!(sent["room"], room.as_str());
     assert!(sent["time"].as_str().unwrap().ends_with('Z'));
     loop {
-        let event = json(&lines.next().expect("tail goes on").unwrap());
+        let event = json(&lines.next().expect("tail keeps running").unwrap());
         if event["kind"] == "message" {
             assert_eq!(number(&event["seq"]), number(&sent["seq"]));
             assert_eq!((&event["text"], &event["senderName"]), (&"hello, Denver".into(), &"alice".into()));
@@ -69,7 +69,7 @@ fn every_command_for_rooms_and_messages_works() {
     assert_eq!(kinds, ["room_created", "invited", "role", "message", "edit", "redaction"]);
     run("alice", 0, &["room", "remove", &room, "bob"]);
     let refused = cluster.try_run("bob", 0, &["send", &room, "too late"]);
-    // A private room is as good as none to those who are out.
+    // To a non-member, a private room looks like a room that does not exist.
     assert_eq!(refused.status.code(), Some(6), "{}", String::from_utf8_lossy(&refused.stderr));
     let direct = json(&run("alice", 0, &["dm", "bob"]));
     assert_eq!(json(&run("bob", 1, &["dm", "alice"]))["id"], direct["id"]);
@@ -83,7 +83,7 @@ fn every_command_for_rooms_and_messages_works() {
 
 // Promise retries-are-safe.
 #[test]
-fn a_command_that_is_repeated_with_its_request_id_has_one_effect() {
+fn command_repeated_with_same_request_id_takes_effect_once() {
     let cluster = shared();
     let twice = |args: &[&str]| {
         let id = request_id();
@@ -105,9 +105,9 @@ fn a_command_that_is_repeated_with_its_request_id_has_one_effect() {
     assert_eq!(cluster.try_run("alice", 0, &["send", &room, "x", "--request-id", "y"]).status.code(), Some(2));
 }
 
-// Promise one-person-one-account: A misspelt name creates no person.
+// Promise one-person-one-account: A misspelt name does not create a user.
 #[test]
-fn nobody_gets_an_id_by_being_misspelt() {
+fn misspelt_name_does_not_create_a_user() {
     let cluster = shared();
     let room = create(cluster, "typos");
     for args in [
@@ -122,7 +122,7 @@ fn nobody_gets_an_id_by_being_misspelt() {
         assert!(said.contains("user \"bbo\" not found"), "{args:?}: {said}");
     }
     assert!(!cluster.run("alice", 1, &["people"]).contains("bbo"));
-    // Invitations are for those, too, who have not come yet; and so may a revocation be.
+    // A user who has never signed in can be invited, and with `--unseen` can have their tokens revoked.
     cluster.run("alice", 0, &["room", "invite", &room, "a-newcomer"]);
     cluster.run("alice", 1, &["room", "remove", &room, "a-newcomer"]);
     cluster.run("alice", 0, &["token", "revoke", "--person", "another-newcomer", "--unseen"]);
@@ -131,7 +131,7 @@ fn nobody_gets_an_id_by_being_misspelt() {
 }
 
 #[test]
-fn a_person_reads_tables() {
+fn default_output_is_human_readable() {
     let cluster = shared();
     let room = create(cluster, "tables");
     cluster.run("alice", 0, &["send", &room, "for human eyes"]);
@@ -145,7 +145,7 @@ fn a_person_reads_tables() {
 }
 
 #[test]
-fn errors_say_what_to_do_and_have_their_exit_codes() {
+fn errors_suggest_a_fix_and_set_the_exit_code() {
     let cluster = shared();
     let unset = hansard().args(["room", "list"]).output().unwrap();
     let said = String::from_utf8_lossy(&unset.stderr).into_owned();

@@ -1,4 +1,4 @@
-//! Content rules before delivery, and the reviewers who see what they hold.
+//! Content rules, which are applied before delivery, and the review of the messages that they hold.
 
 use std::io::Cursor;
 
@@ -43,7 +43,7 @@ patterns = ['\bORD-\d+\b']
 between = ["inside"]
 and = ["everybody"]
 answer = "refuse"
-note = "Orders go by the order book."
+note = "Orders go by the order desk."
 
 [[content]]
 name = "Gifts"
@@ -54,14 +54,14 @@ group = "traders"
 share = 100
 "#;
 
-/// A room of two, where all that the book says is in force.
+/// Creates a room for Ann and Ben, activates the policy, and waits until it is enforced.
 async fn room(cluster: &Cluster, ann: &Client, ben: &Client) -> String {
     let room = ann.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     ann.invite(&room, &ben.person(), Role::Member).await.expect("invited");
     put_up(cluster, BOOK);
-    eventually("the leader has heard of the book", || {
+    eventually("the leader enforces the policy", || {
         let sent = cluster.try_run("ann", 0, &["send", &room, "is ORD-1 through?"]);
-        String::from_utf8_lossy(&sent.stderr).contains("order book")
+        String::from_utf8_lossy(&sent.stderr).contains("order desk")
     })
     .await;
     room
@@ -72,15 +72,15 @@ async fn said(who: &Client, room: &str) -> Vec<Event> {
     page.events.into_iter().filter(|event| !event.text.is_empty() && !event.text.contains("ORD-1")).collect()
 }
 
-// Promise content-is-judged-first: What a content rule looks for is judged before anybody sees it, by every protocol,
-// and the writer is told the rule's note and not the text.
+// Promise content-is-judged-first: Content rules apply before any user sees a text, over every protocol. The sender's
+// error has the rule's note, but not the text.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_text_has_its_rules_answer_by_whatever_way_it_comes() {
+async fn content_rules_apply_to_every_way_of_sending_text() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     staff(&cluster, &[("Traders", &["tess"])]);
     let (ann, ben) = (client(&cluster, "ann").await, client(&cluster, "ben").await);
     let room = room(&cluster, &ann, &ben).await;
-    let hello = ann.send(&room, "hello").await.expect("nothing is wrong with it").seq;
+    let hello = ann.send(&room, "hello").await.expect("no rule matches").seq;
     let by_http = |text: &str, confirmed: bool| {
         let body = json!({"requestId": request_id(), "room": room, "text": text, "confirmed": confirmed});
         http(&cluster, "POST", "/v1/call/MessageService/SendMessage", &cluster.token("ann"), &body)
@@ -88,7 +88,7 @@ async fn a_text_has_its_rules_answer_by_whatever_way_it_comes() {
     for (text, why, note) in [
         (CARD, "HELD_FOR_REVIEW", "Compliance looks at it."),
         ("Falcon", "CONFIRM", "Is it meant for all of them?"),
-        ("ORD-77", "CONTENT_REFUSED", "Orders go by the order book."),
+        ("ORD-77", "CONTENT_REFUSED", "Orders go by the order desk."),
     ] {
         let told = |error: ClientError| {
             let said = error.to_string();
@@ -108,10 +108,10 @@ async fn a_text_has_its_rules_answer_by_whatever_way_it_comes() {
         let answer = answer.to_string();
         assert!(status >= 400 && answer.contains(why) && answer.contains(note) && !answer.contains(text), "{answer}");
     }
-    assert_eq!(reason(ann.react(&room, hello, "falcon", false).await), "CONTENT_REFUSED", "nobody can be asked");
-    ann.send_draft(&room, &Draft::new("Falcon, yes").confirmed()).await.expect("she says yes");
+    assert_eq!(reason(ann.react(&room, hello, "falcon", false).await), "CONTENT_REFUSED", "a reaction cannot be confirmed");
+    ann.send_draft(&room, &Draft::new("Falcon, yes").confirmed()).await.expect("Ann confirms the warning");
     assert_eq!(by_http("Falcon, too", true).0, 200);
-    ann.send(&room, "a gift for you").await.expect("it is only noted");
+    ann.send(&room, "a gift for you").await.expect("the rule only logs the message");
     let texts: Vec<String> = said(&ben, &room).await.into_iter().map(|event| event.text).collect();
     assert_eq!(texts, ["hello", "Falcon, yes", "Falcon, too", "a gift for you"]);
     let why = cluster.run("alice", 0, &["policy", "explain", &ann.person(), &ben.person()]);
@@ -126,10 +126,10 @@ async fn a_text_has_its_rules_answer_by_whatever_way_it_comes() {
     );
 }
 
-// Promise content-is-judged-first: Only reviewers see what is held, and none judges their own words or their bots'. It
-// is said once when one of them releases it.
+// Promise content-is-judged-first: Only reviewers see held messages, and none reviews their own or their bots'
+// messages. A released message is posted once.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
+async fn held_message_is_posted_once_when_a_reviewer_releases_it() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     staff(&cluster, &[("Traders", &["ben"])]);
     let (ann, ben, rita) =
@@ -139,7 +139,7 @@ async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
     by_two(&cluster, &["audit", "scope", "give", "rita", "--case", "7", "--room", &room]);
     assert_eq!(reason(ann.send(&room, format!("pay with {CARD}")).await), "HELD_FOR_REVIEW");
     ben.send(&room, "what a trader says").await.expect("sent");
-    assert_eq!(said(&ben, &room).await.len(), 1, "nobody sees what is held");
+    assert_eq!(said(&ben, &room).await.len(), 1, "a held message is not visible");
 
     let look = Some(Look { case: "7".into(), reason: "every morning".into() });
     let list = async |who: &Client, decided| {
@@ -160,13 +160,13 @@ async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
     };
     let request = RequestId::fresh();
     let first: DecideReviewResponse = decide(request, held, ReviewDecision::Released).await.expect("released");
-    assert_eq!(decide(request, held, ReviewDecision::Released).await.expect("the first answer"), first);
+    assert_eq!(decide(request, held, ReviewDecision::Released).await.expect("a retry gets the same response"), first);
     for decision in [ReviewDecision::Released, ReviewDecision::Rejected] {
         assert_eq!(reason(decide(RequestId::fresh(), held, decision).await), "REVIEW_DECIDED");
     }
     decide(RequestId::fresh(), drawn, ReviewDecision::Seen).await.expect("seen");
     let events = said(&ben, &room).await;
-    let [_, released] = &events[..] else { panic!("it is said once: {events:?}") };
+    let [_, released] = &events[..] else { panic!("expected one released message: {events:?}") };
     assert_eq!((released.sender.as_str(), released.released_by.as_str()), (&ann.person()[..], &rita.person()[..]));
     assert_eq!((Some(released.seq), released.written), (first.commit.map(|at| at.seq), held.written));
     assert_eq!(list(&rita, true).await.expect("decided").len(), 2);
@@ -175,7 +175,7 @@ async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
     let log = cluster.run("alice", 0, &["audit", "log", "--case", "7"]);
     assert!(log.contains("every morning") && log.contains("released item"), "{log}");
 
-    // What a reviewer's own bot writes is for somebody else.
+    // Messages from a reviewer's own bot go to another reviewer.
     let robot = rita.create_bot("robot").await.expect("a bot").id;
     ann.invite(&room, &robot, Role::Member).await.expect("invited");
     let token = cluster.run("rita", 0, &["token", "create", "robot", "--for", &robot]);
@@ -190,10 +190,10 @@ async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
     assert_eq!(reason(decide(RequestId::fresh(), &theirs[0], ReviewDecision::Released).await), "REVIEW_UNKNOWN");
 }
 
-// Promise erased-is-gone: What was held and never said follows holds, retention and erasure like messages, and its
-// files with it.
+// Promise erased-is-gone: Legal holds, retention and erasure also apply to held messages that were never posted, and to
+// their files.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_held_and_never_said_is_erased_like_messages() {
+async fn held_messages_are_subject_to_erasure_and_retention() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     staff(&cluster, &[("Traders", &["tess"])]);
     let (ann, ben, rita) =
@@ -219,7 +219,7 @@ async fn what_was_held_and_never_said_is_erased_like_messages() {
     let reject =
         DecideReviewRequest { id, case, note, decision: ReviewDecision::Rejected.into(), ..Default::default() };
     rita.decide_review(reject).await.expect("rejected");
-    assert!(list(true).await[0].text.contains(CARD), "it is kept, as a message is");
+    assert!(list(true).await[0].text.contains(CARD), "a rejected text is retained");
 
     cluster.run("alice", 0, &["audit", "erase", &room, "--person", &ann.person(), "--ground", "GDPR 17(1)(b)"]);
     let (left, rejected) = (list(false).await, list(true).await);
@@ -228,7 +228,7 @@ async fn what_was_held_and_never_said_is_erased_like_messages() {
     by_two(&cluster, &["audit", "retention", "set", "1s"]);
     let until = tokio::time::Instant::now() + PATIENCE;
     while !list(false).await.is_empty() {
-        assert!(tokio::time::Instant::now() < until, "what nobody judges goes when its time is over");
+        assert!(tokio::time::Instant::now() < until, "retention removes unreviewed messages");
         tokio::time::sleep(std::time::Duration::from_millis(200)).await;
     }
 }

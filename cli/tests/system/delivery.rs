@@ -1,4 +1,4 @@
-//! Delivery: to members on other routers, and to clients that come back.
+//! Message delivery to members on other routers, and to clients that reconnect.
 
 use std::{sync::Arc, time::Duration};
 
@@ -12,13 +12,14 @@ use crate::{
 both! {
     // Promise delivered-once.
     a_message_reaches_members_on_the_other_router,
-    // Promise delivered-once: A client that returns gets each missed event once, in order, then the live stream.
-    a_client_that_returns_gets_each_missed_event_once_then_the_live_stream,
-    // Promise delivered-once: No event is missed between the pages that a returning client reads and the live stream.
-    cursors_splice_without_a_window_under_load,
+    // Promise delivered-once: A reconnecting client receives each missed event once, in order, and then the live
+    // stream.
+    reconnecting_client_gets_missed_events_once_then_live_events,
+    // Promise delivered-once: No event is lost between a reconnecting client's catch-up and the live stream.
+    resuming_from_a_cursor_under_load_misses_no_event,
     // Promise clients-are-isolated.
-    a_slow_reader_harms_nobody_and_misses_nothing,
-    // Promise one-order: Sends that one session pipelines are stored in their order, unless the leader changes.
+    slow_reader_delays_no_other_client_and_misses_nothing,
+    // Promise one-order: A session's pipelined sends are stored in order, unless the leader changes.
     pipelined_sends_keep_their_order,
 }
 
@@ -35,7 +36,7 @@ async fn a_message_reaches_members_on_the_other_router(over: Over) {
     assert_eq!(event.time, acked.time);
 }
 
-async fn a_client_that_returns_gets_each_missed_event_once_then_the_live_stream(over: Over) {
+async fn reconnecting_client_gets_missed_events_once_then_live_events(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let room = alice.create_room("return", Visibility::Public).await.id;
@@ -56,7 +57,7 @@ async fn a_client_that_returns_gets_each_missed_event_once_then_the_live_stream(
     assert!(bob.heard(&room).await.is_empty(), "nothing twice");
 }
 
-async fn cursors_splice_without_a_window_under_load(over: Over) {
+async fn resuming_from_a_cursor_under_load_misses_no_event(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let room = Arc::new(alice.create_room("splice", Visibility::Public).await.id);
@@ -65,7 +66,7 @@ async fn cursors_splice_without_a_window_under_load(over: Over) {
     const LAST: u64 = 402;
     let said = Arc::clone(&room);
     let talk = tokio::spawn(async move { while alice.say(&said, "on and on").await.seq < LAST {} });
-    // Comes and goes while the room talks, each time from its cursor: each seq once, whatever the moment.
+    // Bob repeatedly reconnects from his cursor while Alice sends. He must receive each seq exactly once.
     let mut cursor = 0;
     let mut visit = 0;
     while cursor < LAST {
@@ -78,7 +79,7 @@ async fn cursors_splice_without_a_window_under_load(over: Over) {
     talk.await.unwrap();
 }
 
-async fn a_slow_reader_harms_nobody_and_misses_nothing(over: Over) {
+async fn slow_reader_delays_no_other_client_and_misses_nothing(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let room = alice.create_room("slow", Visibility::Public).await.id;
@@ -90,8 +91,8 @@ async fn a_slow_reader_harms_nobody_and_misses_nothing(over: Over) {
     let text = "x".repeat(12_000);
     const LAST: u64 = 800;
     for seq in 3..=LAST {
-        // The quick one on the same router hears each before the next is said, while the slow one does not read at all:
-        // some 9 MB, far beyond the socket's and the router's buffers.
+        // The quick reader on the same router receives each message before the next is sent. The slow reader leaves
+        // about 9 MB unread, far more than the socket and the router can buffer.
         assert_eq!(alice.say(&room, &text).await.seq, seq);
         while quick.next_event(&room).await.seq < seq {}
     }

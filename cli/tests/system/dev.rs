@@ -1,10 +1,10 @@
-//! `hansard dev`: the cluster that one command starts.
+//! `hansard dev`, which starts a local cluster with one command.
 
 use crate::harness::{Cluster, get, hansard, metric};
 
 // Promise acked-is-durable.
 #[test]
-fn a_cluster_stops_on_interrupt_and_starts_again_with_everything_kept() {
+fn cluster_stops_on_interrupt_and_restarts_with_its_data() {
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
     let room = cluster.run("alice", 0, &["room", "create", "kept", "--output", "json"]);
     let room: serde_json::Value = serde_json::from_str(room.trim()).unwrap();
@@ -57,7 +57,7 @@ fn wait_returns_only_after_every_running_process_has_caught_up() {
 }
 
 #[test]
-fn sites_and_addresses_are_as_the_ready_file_says() {
+fn ready_file_lists_correct_sites_and_addresses() {
     let cluster = crate::harness::shared();
     let sites: Vec<&str> = cluster.ready.nodes.iter().map(|node| node.site.as_str()).collect();
     assert_eq!(sites, ["boston", "denver", "bangalore"]);
@@ -76,7 +76,7 @@ fn sites_and_addresses_are_as_the_ready_file_says() {
     }
 }
 
-/// The process id of a child; 0 once it is down.
+/// Returns the process id of a child, or 0 if the child is down.
 fn pid(cluster: &Cluster, name: &str) -> u64 {
     let status = hansard().args(["dev", "status", "--output", "json", "--data"]).arg(cluster.data()).output().unwrap();
     let lines = String::from_utf8(status.stdout).unwrap();
@@ -91,10 +91,10 @@ fn end(cluster: &Cluster, name: &str) {
     }
 }
 
-// Promise stale-nodes-stay-out: A node with an older copy of its data says how it can join again, and that way deletes
+// Promise stale-nodes-stay-out: A node with a stale copy of its data explains how to rejoin, and rejoining deletes
 // nothing.
 #[test]
-fn a_node_with_an_older_copy_of_its_data_says_so_and_begins_anew_when_it_is_told_to() {
+fn node_with_stale_data_starts_only_with_rejoin() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1"]);
     let (id, data) = (cluster.ready.nodes[1].id.to_string(), &cluster.ready.nodes[1].data);
     let older = data.with_file_name("older");

@@ -1,4 +1,4 @@
-//! E-mails to people who are away, by the company's own mail server.
+//! E-mail digests, reminders and password reset links, sent through an SMTP server.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -16,7 +16,7 @@ use crate::{
     people::{http, provisioner},
 };
 
-/// A mail server that keeps what it gets.
+/// An SMTP server that stores the e-mails it receives.
 #[derive(Clone, Default)]
 struct MailServer(Arc<Mutex<Vec<String>>>);
 
@@ -31,17 +31,17 @@ impl MailServer {
         });
     }
 
-    /// As much SMTP as a letter takes. Whoever hangs up is let go.
+    /// Serves one connection with just enough SMTP to receive e-mails, until the client disconnects.
     fn talk(&self, mut stream: TcpStream) -> Option<()> {
         let mut lines = BufReader::new(stream.try_clone().ok()?).lines().map_while(Result::ok);
         stream.write_all(b"220 mail\r\n").ok()?;
         while let Some(line) = lines.next() {
             let answer: &[u8] = match line.split(' ').next()?.to_ascii_uppercase().as_str() {
-                // As Google's relay does.
+                // Google's relay also rejects a generic EHLO name.
                 "EHLO" if line != "EHLO example.com" => return stream.write_all(b"421 say who you are\r\n").ok(),
                 "EHLO" => b"250-mail\r\n250 8BITMIME\r\n",
                 "DATA" => {
-                    stream.write_all(b"354 go on\r\n").ok()?;
+                    stream.write_all(b"354 send data\r\n").ok()?;
                     let letter: Vec<String> = lines.by_ref().take_while(|line| line != ".").collect();
                     self.0.lock().unwrap().push(letter.join("\n"));
                     b"250 kept\r\n"
@@ -54,14 +54,14 @@ impl MailServer {
         Some(())
     }
 
-    /// The letters to somebody.
+    /// Returns the e-mails sent to `address`.
     fn to(&self, address: &str) -> Vec<String> {
         let to = |letter: &&String| letter.lines().any(|line| line.starts_with("To:") && line.contains(address));
         self.0.lock().unwrap().iter().filter(to).cloned().collect()
     }
 }
 
-/// `hansard worker digest`, until this is dropped: killed, not stopped.
+/// A running `hansard worker digest`, which is killed with SIGKILL on drop.
 struct Writer(Child);
 
 impl Drop for Writer {
@@ -71,10 +71,10 @@ impl Drop for Writer {
     }
 }
 
-// Promise people-are-told: Whoever is away for long is told by e-mail once, without texts, also when the process that
-// writes it is killed.
+// Promise people-are-told: A user who is away for long receives one e-mail, without message texts, even if the worker
+// is killed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_is_away_is_written_to_once_without_texts_until_they_come_back() {
+async fn absent_user_gets_one_digest_without_message_texts() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
     let directory = provisioner(&cluster);
     for name in ["ann", "ben", "cid", "dan"] {
@@ -105,56 +105,57 @@ async fn who_is_away_is_written_to_once_without_texts_until_they_come_back() {
     let invite = |room: &str, person: &str| {
         cluster.run("alice", 0, &["room", "create", room]);
         cluster.run("alice", 0, &["room", "invite", room, person, "--known"]);
-        cluster.run("alice", 0, &["send", room, "what nobody else may read"]);
+        cluster.run("alice", 0, &["send", room, "a confidential text"]);
     };
     cluster.run("ben", 0, &["people", "digest", "--off"]);
     invite("Bridges", "ann");
     invite("Tunnels", "ben");
 
-    // A server that is away is waited for.
+    // The worker retries while the mail server is unreachable.
     let writer = write();
     let failed = || metric(&format!("http://{metrics}/metrics"), "hansard_digests_failed_total");
-    eventually("the mail server is missed", || std::net::TcpStream::connect(metrics).is_ok() && failed() > 0).await;
+    eventually("a delivery fails", || std::net::TcpStream::connect(metrics).is_ok() && failed() > 0).await;
     let server = MailServer::default();
     server.listen(TcpListener::bind(mail).unwrap());
-    eventually("Ann is written to", || server.to("ann@example.com").len() == 1).await;
+    eventually("Ann gets an e-mail", || server.to("ann@example.com").len() == 1).await;
     let letter = server.to("ann@example.com").remove(0);
     for there in
         ["Guten Tag ann <b>,", "- Bridges: 1 Nachricht", "<b>Bridges</b>", "ann &lt;b&gt;", "https://chat.example.com"]
     {
         assert!(letter.contains(there), "{there}: {letter}");
     }
-    assert!(!letter.contains("nobody else"), "{letter}");
+    assert!(!letter.contains("confidential text"), "{letter}");
 
-    // Not again, though more comes and the writer was killed. When Cid and then Dan have been written to, all have been looked at.
+    // Neither a new message nor a killed worker causes a second e-mail. Once Cid and then Dan have theirs, the worker
+    // has checked every user.
     drop(writer);
     cluster.run("alice", 0, &["send", "Bridges", "more"]);
     let _writer = write();
     for (room, person) in [("Roads", "cid"), ("Rails", "dan")] {
         invite(room, person);
-        eventually("the others are written to", || server.to(&format!("{person}@example.com")).len() == 1).await;
+        eventually("the other users get an e-mail", || server.to(&format!("{person}@example.com")).len() == 1).await;
     }
     assert_eq!((server.to("ann@example.com").len(), server.to("ben@example.com").len()), (1, 0));
 
-    // Ann comes back, reads, and goes.
+    // Ann returns, reads the room, and leaves again.
     cluster.run("ann", 0, &["read", "Bridges", "4"]);
     cluster.run("alice", 0, &["send", "Bridges", "and more"]);
-    eventually("Ann is written to for her second absence", || server.to("ann@example.com").len() == 2).await;
+    eventually("Ann gets an e-mail for her second absence", || server.to("ann@example.com").len() == 2).await;
 
-    // A room goes by its newest name, and a group talk by the other people.
+    // The e-mail shows a room's latest name, and names a group DM after its other members.
     cluster.run("alice", 0, &["room", "rename", "Tunnels", "Subways"]);
     cluster.run("alice", 0, &["dm", "ben", "cid"]);
     cluster.run("alice", 0, &["send", "ben,cid", "lunch?"]);
     cluster.run("ben", 0, &["people", "digest"]);
-    eventually("Ben is written to", || server.to("ben@example.com").len() == 1).await;
+    eventually("Ben gets an e-mail", || server.to("ben@example.com").len() == 1).await;
     let letter = server.to("ben@example.com").remove(0);
     assert!(letter.contains("- Subways: 1") && letter.contains("cid <b>"), "{letter}");
 }
 
-// Promise people-are-told: A reminder comes once, by e-mail, though all of the person's devices are off, the cluster was
+// Promise people-are-told: A reminder is e-mailed once, even if the user's devices are all off, the cluster has
 // restarted, and two workers run.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_saved_message_is_on_all_devices_and_its_reminder_comes_with_all_of_them_off() {
+async fn saved_message_reminder_is_emailed_once_while_offline() {
     let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "2", "--no-search"]);
     let directory = provisioner(&cluster);
     for name in ["ann", "ben", "cid"] {
@@ -165,7 +166,7 @@ async fn a_saved_message_is_on_all_devices_and_its_reminder_comes_with_all_of_th
     for person in ["ann", "ben", "cid"] {
         cluster.run("alice", 0, &["room", "invite", "Bridges", person, "--known"]);
     }
-    cluster.run("alice", 0, &["send", "Bridges", "what nobody else may read"]);
+    cluster.run("alice", 0, &["send", "Bridges", "a confidential text"]);
     cluster.run("alice", 0, &["send", "Bridges", "a slip"]);
     let saved = |cluster: &Cluster, who| -> Vec<Value> {
         let lines = cluster.try_run(who, 1, &["saved", "--output", "json"]).stdout;
@@ -180,7 +181,7 @@ async fn a_saved_message_is_on_all_devices_and_its_reminder_comes_with_all_of_th
     cluster.run("ann", 0, &["save", "Bridges", "6", "--remind", "30d"]);
     cluster.run("alice", 0, &["redact", "Bridges", "6"]);
     let texts: Vec<_> = saved(&cluster, "ann").iter().map(|saved| saved["event"]["text"].clone()).collect();
-    assert_eq!(texts, [json!(""), json!("what nobody else may read")]);
+    assert_eq!(texts, [json!(""), json!("a confidential text")]);
     assert_eq!(saved(&cluster, "alice"), [Value::Null; 0]);
     cluster.run("ben", 0, &["save", "Bridges", "5", "--remind", "1s"]);
     cluster.run("ben", 0, &["save", "Bridges", "5", "--remove"]);
@@ -205,32 +206,33 @@ async fn a_saved_message_is_on_all_devices_and_its_reminder_comes_with_all_of_th
         Writer(writer.stdout(Stdio::null()).spawn().unwrap())
     });
     eventually("Ann is reminded", || !server.to("ann@example.com").is_empty()).await;
-    // By the time a later reminder has come, the earlier ones have been looked at again.
+    // Once a later reminder has arrived, the workers have checked the earlier reminders again.
     cluster.run("cid", 0, &["save", "Bridges", "5", "--remind", "2s"]);
     eventually("Cid is reminded", || !server.to("cid@example.com").is_empty()).await;
     let letters = server.to("ann@example.com");
     assert_eq!((letters.len(), server.to("ben@example.com").len()), (1, 0));
     assert!(letters[0].contains("Subject: Reminder: 1 message needs your attention"), "{}", letters[0]);
     assert!(letters[0].contains("https://chat.example.com/saved"), "{}", letters[0]);
-    assert!(!letters[0].contains("nobody else") && !letters[0].contains("Bridges"), "{}", letters[0]);
+    assert!(!letters[0].contains("confidential text") && !letters[0].contains("Bridges"), "{}", letters[0]);
     assert!(saved(&cluster, "ann")[1]["remindAt"].is_string(), "it stays due until she changes it");
 
     cluster.run("alice", 0, &["confirmations", "ask", "Bridges", "5", "--until", "2s"]);
     eventually("Ben is reminded to confirm", || !server.to("ben@example.com").is_empty()).await;
 }
 
-/// Opens a link, chooses a password, and signs in by it in another browser, which is handed back.
+/// Sets a password through a reset link, signs in with it in a second browser, and changes it. Returns the second
+/// browser.
 fn come_by(site: &str, link: &str) -> Browser {
     let secret = link.split_once("/join#").unwrap_or_else(|| panic!("no link: {link}")).1;
     let (browser, url) = (Browser::new(), format!("{site}/v1/invitation"));
     let (bearer, origin) = (format!("authorization: Bearer {secret}"), format!("origin: {site}"));
     let invited = browser.ask(&["-H", &bearer, &url]).json();
     assert_eq!(invited["name"], "Display Name");
-    let (name, password) = (invited["email"].as_str().expect("as whom one signs in"), "a sentence to remember");
+    let (name, password) = (invited["email"].as_str().expect("the sign-in name"), "a sentence to remember");
     let body = json!({"user_name": name, "name": invited["name"], "password": password}).to_string();
     let come = || browser.ask(&["-H", &bearer, "-H", &origin, "-d", &body, &url]);
     assert_eq!(come().code, 204);
-    assert_eq!(come().code, 401, "it is good once");
+    assert_eq!(come().code, 401, "the link works only once");
     let body = json!({"name": name, "password": password}).to_string();
     let other = Browser::new();
     let signed_in = other.post(site, "/v1/sign-in/password", &body);
@@ -241,9 +243,9 @@ fn come_by(site: &str, link: &str) -> Browser {
     other
 }
 
-// Promise sign-in-is-safe: Whoever signed in with an earlier password is out once a link has set a new one.
+// Promise sign-in-is-safe: Setting a password through a link signs out the sessions that used an earlier password.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_has_lost_a_password_gets_a_link_that_no_operator_sees_or_two_operators_agree() {
+async fn password_reset_link_is_emailed_or_needs_second_operator() {
     let mut cluster =
         Cluster::start_by(eight_days_ago(), &["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
     let directory = provisioner(&cluster);
@@ -261,7 +263,7 @@ async fn who_has_lost_a_password_gets_a_link_that_no_operator_sees_or_two_operat
     writer.args(["--smtp-url", &mail, "--smtp-plaintext", "--mail-from", "chat@example.com", "--public-url", &site]);
     let _writer = Writer(writer.args(["--metrics-listen", "127.0.0.1:0"]).stdout(Stdio::null()).spawn().unwrap());
 
-    // Alice's SCIM token chose the address, so only another operator can have a link sent to it.
+    // Alice's SCIM token set the address, so only another operator can have a link sent to it.
     let otto = crate::caller::Caller::operator(&cluster, "otto");
     let reset = |name: &str| {
         let mut command = hansard();
@@ -278,20 +280,20 @@ async fn who_has_lost_a_password_gets_a_link_that_no_operator_sees_or_two_operat
     for count in 1..=2 {
         refused("ann");
         eventually("Ann has the link", || server.to("ann@example.com").len() == count).await;
-        // Quoted-printable, RFC 2045, 6.7: lines that end in = go on.
+        // Undo the soft line breaks of quoted-printable (RFC 2045, 6.7).
         let letter = server.to("ann@example.com").remove(count - 1).replace("=\n", "");
         let now = come_by(&site, letter.lines().find(|line| line.starts_with(&site)).expect("a line of its own"));
         let is_in = before.replace(now).is_some_and(|browser| browser.token(&site).is_ok());
-        assert!(!is_in, "whoever came by the password of before is out");
+        assert!(!is_in, "the session of the old password has ended");
     }
 
-    // Ben has no address.
+    // Ben has no e-mail address.
     refused("ben");
     let acts = cluster.run("alice", 0, &["operator", "acts", "--open", "--output", "json"]);
     let act = acts.lines().find_map(|line| serde_json::from_str::<Value>(line).ok()?["id"].as_str().map(str::to_owned));
     let mut confirm = hansard();
     confirm
-        .args(["operator", "confirm", &act.expect("it waits")])
+        .args(["operator", "confirm", &act.expect("an open approval request")])
         .env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc);
     let olga = cluster.issue(&["--subject", "olga", "--role", "operator"]);
     let confirmed = confirm.env("HANSARD_TOKEN", olga).output().unwrap();

@@ -1,4 +1,4 @@
-//! The record proves itself: to a machine that knows nothing of the cluster, and to a reader that shares no code with it.
+//! The audit log can be verified without the cluster, and by an independent reader that shares no code with Hansard.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader};
@@ -28,7 +28,7 @@ fn succeeds(mut command: Command) -> String {
     said(&output)
 }
 
-/// `hansard audit verify`, as on a machine that has never heard of the cluster.
+/// Runs `hansard audit verify` without any connection to the cluster.
 fn verify(path: &Path, known: &[&Path]) -> Output {
     let mut command = hansard();
     command.args(["audit", "verify"]).arg(path);
@@ -38,7 +38,7 @@ fn verify(path: &Path, known: &[&Path]) -> Output {
     command.output().unwrap()
 }
 
-/// The reader in another language.
+/// Checks an export with the independent Python reader.
 pub fn reads(folder: &Path) -> Output {
     let reader = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("tests/reader/export.py");
     Command::new("python3").arg("-B").arg(reader).arg(folder).output().expect("python3")
@@ -56,7 +56,7 @@ fn create_room(cluster: &Cluster, name: &str) -> String {
     room["id"].as_str().or_else(|| room["room"]["id"].as_str()).expect("an id").to_owned()
 }
 
-/// A talk with all that can become of a message.
+/// Creates a room with messages, an edit and a deletion, and returns its id.
 fn talk(cluster: &Cluster, name: &str) -> String {
     let id = create_room(cluster, name);
     for text in ["one", "=cmd|' /C calc'!A0", "<script>alert(1)</script>", "four \u{1f600}"] {
@@ -67,16 +67,16 @@ fn talk(cluster: &Cluster, name: &str) -> String {
     id
 }
 
-/// Keys are announced within a second of the founding, and signatures follow.
+/// Waits until `nodes` nodes have announced their signing keys, which they do within a second of the bootstrap.
 async fn signs(cluster: &Cluster, nodes: usize) {
     let keys = || said(&audit(cluster, &["keys"]).output().unwrap()).matches("/node/").count();
     eventually("all nodes sign", || keys() == nodes).await;
 }
 
-// Promise tampering-is-found: An export proves on any machine, to two readers that share no code, that each line is
-// what was recorded, that none is missing, and that most of the nodes have signed it.
+// Promise tampering-is-found: On any machine, two independent readers can verify that an export's lines match the audit
+// log, that none is missing, and that a majority of nodes signed them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_export_is_verified_on_its_own_by_two_readers_that_share_no_code() {
+async fn two_independent_readers_verify_an_export_offline() {
     let cluster = shared();
     let room = talk(cluster, "to be proved");
     signs(cluster, 3).await;
@@ -112,9 +112,9 @@ async fn an_export_is_verified_on_its_own_by_two_readers_that_share_no_code() {
     }
 }
 
-// Promise all-is-recorded: Each record that an export reads has an entry that says so.
+// Promise all-is-recorded: An export is recorded with an entry for each shard whose audit log it reads.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_record_that_an_export_reads_says_so_however_short_it_is() {
+async fn export_is_recorded_for_every_shard_it_reads() {
     let cluster = shared();
     let dev = |name: &str| cluster.data().join("dev").join(name);
     let config = RecordConfig {
@@ -139,7 +139,7 @@ async fn each_record_that_an_export_reads_says_so_however_short_it_is() {
         shards.filter(|(_, part)| part["read_to"] != 0).map(|(shard, _)| shard.clone()).collect();
     assert!(read.len() > 1, "{manifest}");
 
-    // One that was further when it was killed, and whose folder is gone, begins anew.
+    // An export whose cursor is ahead, but whose folder is gone, starts again from the beginning.
     for shard in record.shards().await.unwrap() {
         record.move_cursor(&lost, shard, 1).await.unwrap();
     }
@@ -156,7 +156,7 @@ async fn each_record_that_an_export_reads_says_so_however_short_it_is() {
 
 // Promise tampering-is-found.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn witnesses_and_watchers_keep_what_was_signed_and_verify_what_comes() {
+async fn witness_and_watcher_verify_new_checkpoints_against_stored_ones() {
     let cluster = shared();
     signs(cluster, 3).await;
     let folders = tempfile::tempdir().unwrap();
@@ -181,7 +181,7 @@ async fn witnesses_and_watchers_keep_what_was_signed_and_verify_what_comes() {
     let verified = verify(&export, &[&witness]);
     assert!(verified.status.success(), "{}", said(&verified));
 
-    // As if the cluster had been put back to an earlier state: the witness knows of more.
+    // Simulate a rollback of the cluster: the witness has a larger checkpoint.
     let shard = std::fs::read_dir(&witness).unwrap().next().unwrap().unwrap().path().join("0".repeat(32));
     let note = std::fs::read_to_string(shard.join("checkpoint")).unwrap();
     let size = note.lines().nth(1).unwrap();
@@ -192,7 +192,7 @@ async fn witnesses_and_watchers_keep_what_was_signed_and_verify_what_comes() {
     assert_eq!(put_back.status.code(), Some(3), "{}", said(&put_back));
     assert!(said(&put_back).contains("but an earlier one had"), "{}", said(&put_back));
 
-    // A disk that can't hold it.
+    // Simulate a disk that is too small for the export.
     let mut limited = Command::new("sh");
     limited.args(["-c", "ulimit -f 16; trap '' XFSZ; exec \"$@\"", "sh"]).arg(env!("CARGO_BIN_EXE_hansard"));
     limited.args(["worker", "export", "--name", "no-room-left", "--folder"]).arg(folders.path().join("small"));
@@ -202,17 +202,17 @@ async fn witnesses_and_watchers_keep_what_was_signed_and_verify_what_comes() {
 
 // Promise tampering-is-found.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn another_cluster_is_a_witness_and_keeps_checkpoints_in_a_room() {
+async fn witness_stores_checkpoints_in_another_clusters_room() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     let other = shared();
     signs(&cluster, 1).await;
     let room = create_room(other, "witness");
     other.run("alice", 0, &["send", &room, "Checkpoints of Acme stand here."]);
     let checkpoints = |posted: &str| posted.matches("\\n\\n\u{2014} ").count();
-    // Until so many checkpoints are there; what the room says then.
+    // Runs the witness until the room has at least `min` checkpoints, and returns the room's history.
     let posts = async |least: usize| {
         let mut posted = String::new();
-        eventually("what was said is signed and witnessed", || {
+        eventually("the messages are signed and witnessed", || {
             let mut command = worker(&cluster, &["witness", "--once", "--room", &room]);
             command.args(["--router", &other.ready.routers[0].grpc, "--token", &other.token("alice")]);
             assert!(succeeds(command).contains("shards in room"));
@@ -227,7 +227,7 @@ async fn another_cluster_is_a_witness_and_keeps_checkpoints_in_a_room() {
     talk(&cluster, "later");
     let posted = posts(checkpoints(&first) + 1).await;
     let keys = posted.lines().filter(|line| line.contains("/node/") && checkpoints(line) == 0).count();
-    assert_eq!(keys, 1, "a witness that begins anew goes on: {posted}");
+    assert_eq!(keys, 1, "a restarted witness posts the keys only once: {posted}");
 
     let folders = tempfile::tempdir().unwrap();
     let (known, export) = (folders.path().join("known"), folders.path().join("export"));
@@ -238,7 +238,7 @@ async fn another_cluster_is_a_witness_and_keeps_checkpoints_in_a_room() {
     let verified = verify(&export, &[&known]);
     assert!(verified.status.success(), "{}", said(&verified));
 
-    // As if the record had been written anew since.
+    // Simulate a rewritten audit log by changing the witnessed root hashes.
     let forked = posted.lines().map(|line| {
         let mut message: Value = serde_json::from_str(line).unwrap();
         let text = message["text"].as_str().unwrap_or_default().to_owned();
@@ -254,9 +254,9 @@ async fn another_cluster_is_a_witness_and_keeps_checkpoints_in_a_room() {
     assert!(!found.status.success() && said(&found).contains("history was rewritten"), "{}", said(&found));
 }
 
-// Promise tampering-is-found: A watcher names a shard that shows no checkpoint.
+// Promise tampering-is-found: A watcher reports a shard that provides no checkpoint.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_watcher_names_a_shard_that_has_gone_silent() {
+async fn watcher_reports_a_shard_without_new_checkpoints() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1"]);
     signs(&cluster, 3).await;
     let folder = tempfile::tempdir().unwrap();
@@ -267,9 +267,9 @@ async fn a_watcher_names_a_shard_that_has_gone_silent() {
     BufReader::new(watcher.stdout.take().unwrap()).read_line(&mut first).unwrap();
     assert!(first.contains("shards match the signed checkpoints"), "{first}");
 
-    // Who is left says where the shards are, and leads none.
+    // The remaining node still reports the shard placement, but leads no shard.
     cluster.ready.nodes[1..].iter().for_each(|node| cluster.kill(node.pid));
-    eventually("the watcher ends", || watcher.try_wait().unwrap().is_some()).await;
+    eventually("the watcher exits", || watcher.try_wait().unwrap().is_some()).await;
     let ended = watcher.wait_with_output().unwrap();
     let told = said(&ended);
     assert!(
@@ -280,7 +280,7 @@ async fn a_watcher_names_a_shard_that_has_gone_silent() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_program_that_remembers_the_history_is_shown_no_other() {
+async fn sdk_history_check_detects_forks_and_missing_shards() {
     let cluster = shared();
     signs(cluster, 3).await;
     let (alice, mut history) = (client(cluster, "alice").await, History::default());
@@ -293,9 +293,9 @@ async fn a_program_that_remembers_the_history_is_shown_no_other() {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(60), signed).await.expect("what was said is signed");
+    tokio::time::timeout(Duration::from_secs(60), signed).await.expect("the messages are signed");
 
-    // As if the records had been written anew since.
+    // Simulate rewritten audit logs by changing the remembered root hashes.
     let mut other = serde_json::to_value(&history).unwrap();
     for note in other["checkpoints"].as_object_mut().unwrap().values_mut() {
         let mut lines: Vec<&str> = note.as_str().unwrap().split('\n').collect();
@@ -306,7 +306,7 @@ async fn a_program_that_remembers_the_history_is_shown_no_other() {
     let refused = alice.check_history(&mut other).await.unwrap_err();
     assert!(refused.to_string().contains("was forked"), "{refused}");
 
-    // As if one of them were left out.
+    // Simulate a cluster that omits a shard.
     let (mut other, absent) = (serde_json::to_value(&history).unwrap(), "f".repeat(32));
     let checkpoints = other["checkpoints"].as_object_mut().unwrap();
     let (name, note) = checkpoints.iter().next().expect("some are remembered");
@@ -320,12 +320,12 @@ async fn a_program_that_remembers_the_history_is_shown_no_other() {
 
 // Promise tampering-is-found.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stopped_nodes_folder_shows_what_was_changed_in_it() {
+async fn verify_detects_tampering_in_a_stopped_nodes_folder() {
     let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
     let room = talk(&cluster, "kept here");
     let data = cluster.data().join("node1");
     signs(&cluster, 1).await;
-    // Another key, which whoever knows the first one believes.
+    // Rotate the signing key. A verifier that knows the old key trusts the new one.
     let (keys, export) = (cluster.data().join("keys"), cluster.data().join("export"));
     let first = succeeds(audit(&cluster, &["keys"]));
     std::fs::write(&keys, &first).unwrap();

@@ -1,4 +1,4 @@
-//! What is in `examples/` does what it says.
+//! Runs the programs in `examples/`.
 
 use std::{
     io::{BufRead, BufReader, Write},
@@ -12,10 +12,11 @@ use hansard_proto::v1::{Role, Visibility};
 
 use crate::harness::{ExtraRouter, Over, PATIENCE, Person, shared};
 
-// Promise protocol-is-enough: What the manual says suffices: a client of 100 lines loses its router and misses nothing.
-/// Bob's client is written from the page alone. Its router is killed while both talk.
+// Promise protocol-is-enough: The manual is sufficient to write a 100-line client that misses nothing when it loses its
+// router.
+/// Bob uses the example client, which relies only on the manual. Its router is killed while he and Alice send messages.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_client_of_a_hundred_lines_loses_its_router_and_misses_nothing() {
+async fn example_client_misses_nothing_when_its_router_is_killed() {
     let cluster = shared();
     let mut alice = Person::connect(cluster, Over::Grpc, 0, "alice").await;
     let room = alice.create_room("a hundred lines", Visibility::Private).await.id;

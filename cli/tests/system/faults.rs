@@ -1,4 +1,4 @@
-//! Processes die, freeze and come back while people talk.
+//! Processes are killed, frozen and restarted while users send messages.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use crate::{
     talk::{Talk, client},
 };
 
-/// The longest that one message may take when a process dies or freezes: what the product promises for a shard. It took up to
-/// 1 s for a death and 1.6 s for a frozen process on a machine with a load of 20; the rest is for noise.
+/// The promised maximum delay of a message when a process dies or freezes. On a machine with a load of 20, it was up to
+/// 1 s for a killed process and 1.6 s for a frozen one. The rest is margin.
 const STALL: Duration = Duration::from_secs(3);
 
-/// The index in the ready file of the node that leads most shards.
+/// Returns the index in the ready file of the node that leads the most shards.
 async fn busiest(cluster: &Cluster) -> usize {
     let status: GetClusterStatusResponse = client(cluster, "alice").await.cluster_status().await.expect("a status");
     let leads = |id: u64| status.shards.iter().filter(|shard| shard.leader == id).count();
@@ -23,9 +23,9 @@ async fn busiest(cluster: &Cluster) -> usize {
 }
 
 // Promise acked-is-durable.
-// Promise fast-failover: Killing any one process loses nothing, and holds up no message for more than 3 s.
+// Promise fast-failover: Killing any one process loses nothing, and delays no message by more than 3 s.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn killing_any_node_during_ten_thousand_sends_loses_and_doubles_none() {
+async fn killing_any_node_loses_and_duplicates_no_message() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
     let talk = Talk::start(&cluster, 10).await;
     for (n, at) in [(0, 1_000), (1, 4_000), (2, 7_000)] {
@@ -33,7 +33,7 @@ async fn killing_any_node_during_ten_thousand_sends_loses_and_doubles_none() {
         cluster.kill(cluster.ready.nodes[n].pid);
         talk.goes_on(20).await;
         cluster.restart_child(&format!("node{}", n + 1));
-        // The next one is killed only when this one votes again: one fault at a time.
+        // One fault at a time: the next node is killed only after this node votes again.
         serves_whole(&cluster).await;
     }
     talk.until(10_000).await;
@@ -41,7 +41,7 @@ async fn killing_any_node_during_ten_thousand_sends_loses_and_doubles_none() {
     assert!(outcome.stall <= within(STALL), "a message took {:?}", outcome.stall);
 }
 
-/// Waits until every node says that it is ready: caught up, not draining.
+/// Waits until every node reports that it is ready, which means caught up and not draining.
 async fn serves_whole(cluster: &Cluster) {
     for node in &cluster.ready.nodes {
         eventually("the node is ready", || ready(&node.metrics)).await;
@@ -64,7 +64,7 @@ async fn killing_a_router_sends_its_clients_to_the_other() {
     assert!(outcome.stall <= within(STALL), "a message took {:?}", outcome.stall);
 }
 
-// Promise reads-are-fresh: A node that is cut off or frozen serves nothing stale, and is replaced within 3 s.
+// Promise reads-are-fresh: A partitioned or frozen node serves no stale data, and is replaced within 3 s.
 // Promise fast-failover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_frozen_leader_is_replaced_and_serves_nothing_stale_when_it_wakes() {
@@ -80,10 +80,10 @@ async fn a_frozen_leader_is_replaced_and_serves_nothing_stale_when_it_wakes() {
     assert!(outcome.stall <= within(STALL), "a message took {:?}", outcome.stall);
 }
 
-// Promise retries-are-safe: The same request id gives the same answer and no second effect after a leader change, a
-// restart or a snapshot.
+// Promise retries-are-safe: After a leader change, a restart or a snapshot, the same request id gets the same response
+// and has no second effect.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_id_gives_the_same_answer_after_a_leader_change_and_a_restart() {
+async fn retry_gets_same_ack_after_leader_change_and_restart() {
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
     let mut alice = Person::connect(&cluster, Over::Grpc, 0, "alice").await;
     let room = alice.create_room("ids last", Visibility::Private).await.id;
@@ -99,7 +99,7 @@ async fn the_same_id_gives_the_same_answer_after_a_leader_change_and_a_restart()
     assert_eq!(back.say(&room, "said next").await.seq, first.seq + 1);
 }
 
-/// Sends the same again until the outcome is known.
+/// Retries the send until its outcome is known.
 async fn again(who: &mut Person, id: &str, room: &str) -> hansard_client::v1::Ack {
     loop {
         match who.send_with(id, room, "said once").await {

@@ -1,4 +1,4 @@
-//! Files: sent by one, opened by those who see the message, gone with it.
+//! File attachments: upload, download by the message's readers, and deletion with the message.
 
 use std::{
     io::{Cursor, Write},
@@ -20,12 +20,12 @@ use crate::{
     talk::client,
 };
 
-/// Where a router speaks HTTP.
+/// Returns a router's HTTP base URL.
 fn site(router: &Router) -> String {
     router.ws.replace("ws://", "http://").trim_end_matches("/v1/connect").to_owned()
 }
 
-/// Asks a router as somebody, with whatever else curl takes.
+/// Sends an HTTP request to a router as the user `who`. `args` are passed to curl.
 fn ask(cluster: &Cluster, router: usize, who: &str, path: &str, args: &[&str]) -> Page {
     let token = format!("authorization: Bearer {}", cluster.token(who));
     let url = format!("{}{path}", site(&cluster.ready.routers[router]));
@@ -36,27 +36,28 @@ fn call(cluster: &Cluster, router: usize, who: &str, method: &str, body: &Value)
     ask(cluster, router, who, &format!("/v1/call/{method}"), &["-d", &body.to_string()])
 }
 
-/// A private room of one person.
+/// Creates a private room with one member.
 fn room(cluster: &Cluster, who: &str) -> String {
     cluster.run(who, 0, &["room", "create", "files"]).trim().to_owned()
 }
 
-/// All files below a folder.
+/// Lists all files in a folder, recursively.
 fn below(folder: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
     entries.flat_map(|path| if path.is_dir() { below(&path) } else { vec![path] }).collect()
 }
 
-/// The most memory that a process has had, MiB.
+/// Returns a process's peak resident memory, in MiB.
 fn peak(pid: u32) -> u64 {
     let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap();
     let line = status.lines().find(|line| line.starts_with("VmHWM:")).unwrap();
     line.split_whitespace().nth(1).unwrap().parse::<u64>().unwrap() / 1_024
 }
 
-// Promise files-stay-whole: Large files need no more memory than small ones, and leave the store with their message.
+// Promise files-stay-whole: Large files need no more memory than small ones, and are deleted from the store when their
+// message is erased.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_hundred_megabytes_come_and_go_in_constant_memory_and_are_gone_with_their_message() {
+async fn large_file_is_streamed_in_constant_memory_and_erasable() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "1", "--no-search"]);
     let (place, room) = (tempfile::tempdir().unwrap(), room(&cluster, "alice"));
     let (sent, got) = (place.path().join("film.bin"), place.path().join("again.bin"));
@@ -69,7 +70,7 @@ async fn a_hundred_megabytes_come_and_go_in_constant_memory_and_are_gone_with_th
     cluster.run("alice", 0, &["send", &room, "--file", sent.to_str().unwrap()]);
     let get = ["file", "get", &room, "2", "--to", got.to_str().unwrap()];
     eventually("the file can be opened", || cluster.try_run("alice", 1, &get).status.success()).await;
-    assert!(std::fs::read(&got).unwrap() == content, "what came back is what was sent");
+    assert!(std::fs::read(&got).unwrap() == content, "the download matches the upload");
     for (router, before) in cluster.ready.routers.iter().zip(before) {
         let grown = peak(router.pid) - before;
         assert!(grown < 60, "a router needed {grown} MiB more");
@@ -79,16 +80,16 @@ async fn a_hundred_megabytes_come_and_go_in_constant_memory_and_are_gone_with_th
         let stored = std::fs::read(object).unwrap();
         stored[..stored.len().min(50_000)].windows(16).any(|part| part == &content[..16])
     });
-    assert!(!plain && below(&store).len() > 20, "the store has it sealed, in parts");
+    assert!(!plain && below(&store).len() > 20, "the file is stored in encrypted parts");
     cluster.run("alice", 0, &["audit", "erase", &room, "2", "--ground", "GDPR 17(1)(a)"]);
-    eventually("the store has nothing of it any more", || below(&store).is_empty()).await;
+    eventually("the store is empty", || below(&store).is_empty()).await;
     let gone = cluster.try_run("alice", 0, &get);
     assert!(!gone.status.success() && below(&store).is_empty());
 }
 
 // Promise files-are-scanned.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_its_readers() {
+async fn interrupted_upload_resumes_at_another_router() {
     let cluster = shared();
     let (who, page) = (format!("ann-{}", request_id()), "<!DOCTYPE html><script>alert(1)</script>".repeat(4_000));
     let room = room(cluster, &who);
@@ -109,7 +110,7 @@ async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_
     assert_eq!(begun.code, 201, "{begun:?}");
     let upload = begun.header("location")[0].to_owned();
 
-    // The line breaks half-way.
+    // The connection drops halfway through the upload.
     let address = site(&cluster.ready.routers[0]).replace("http://", "");
     let mut line = TcpStream::connect(&address).unwrap();
     write!(
@@ -123,8 +124,8 @@ async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_
     .unwrap();
     drop(line);
     let told = || ask(cluster, 1, &who, &upload, &["--head"]);
-    // For a head alone curl says each line twice.
-    eventually("what came is stored", || told().header("upload-offset").contains(&"70000")).await;
+    // With `--head`, curl prints each header twice.
+    eventually("the received bytes are stored", || told().header("upload-offset").contains(&"70000")).await;
     let go_on = |offset: usize| {
         let offset = format!("upload-offset: {offset}");
         let kind = "content-type: application/offset+octet-stream";
@@ -140,7 +141,7 @@ async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_
     assert_eq!(send(&who, &id).reason(), "UPLOAD_INCOMPLETE");
     let done = go_on(70_000);
     assert_eq!((done.code, done.header("upload-offset")), (204, vec![page.len().to_string().as_str()]), "{done:?}");
-    assert_eq!(send(&stranger, &id).reason(), "FILE_UNKNOWN", "it is nobody else's to send");
+    assert_eq!(send(&stranger, &id).reason(), "FILE_UNKNOWN", "only the uploader can send the file");
     let first = send(&who, &id);
     assert_eq!((first.json()["commit"]["seq"].as_str(), send(&who, &id).body), (Some("2"), first.body));
     assert_eq!(send(&who, &request_id()).reason(), "FILE_SENT");
@@ -148,7 +149,7 @@ async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_
     let open = |who: &str, more: &[&str]| ask(cluster, 0, who, &format!("/v1/files/{room}/2/1"), more);
     eventually("the file can be opened", || open(&who, &[]).code == 200).await;
     let opened = open(&who, &["-H", "accept: text/html"]);
-    assert!(opened.body == page, "all of it");
+    assert!(opened.body == page, "the whole file is returned");
     assert_eq!(opened.header("content-type"), ["application/octet-stream"]);
     let saved_as = "attachment; filename=\"page.html\"; filename*=UTF-8''page%2Ehtml";
     assert_eq!(opened.header("content-disposition"), [saved_as]);
@@ -157,7 +158,7 @@ async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_
     let part = open(&who, &["-H", "range: bytes=69999-70001"]);
     assert_eq!((part.code, &*part.body), (206, &page[69_999..70_002]));
     let preview = ask(cluster, 0, &who, &format!("/v1/files/{room}/2/1?preview"), &[]);
-    assert_eq!((preview.code, preview.reason()), (404, "NO_PREVIEW".to_owned()), "no page is a picture");
+    assert_eq!((preview.code, preview.reason()), (404, "NO_PREVIEW".to_owned()), "an HTML file has no preview");
     assert_eq!((open(&stranger, &[]).code, open(&stranger, &[]).reason()), (404, "FILE_UNKNOWN".to_owned()));
 
     let history = json!({ "room": room });
@@ -166,15 +167,15 @@ async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_
     assert_eq!((&message["text"], &message["files"][0]["state"]), (&json!("page.html"), &json!("FILE_STATE_CLEAN")));
     assert_eq!(message["files"][0]["mediaType"], "text/html");
     assert_eq!(history["events"][2]["kind"], "file_judged");
-    assert!(!history.to_string().contains(upload.rsplit('.').next().unwrap()), "nobody sees the key");
+    assert!(!history.to_string().contains(upload.rsplit('.').next().unwrap()), "the history does not reveal the key");
     cluster.run(&who, 0, &["redact", &room, "2"]);
     assert_eq!(open(&who, &[]).code, 404);
 }
 
-// Promise walls-hold: A file that the rule book bars is refused for good, whatever else is on its way, and its sender
-// is told whom to ask.
+// Promise walls-hold: A file that the policy forbids is refused permanently, whatever changes concurrently, and its
+// sender receives the rule's note.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_file_that_the_rule_book_bars_is_refused_for_good_with_its_note_and_can_go_elsewhere() {
+async fn file_forbidden_by_policy_stays_refused_on_retry() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
     let (ann, ben) = (client(&cluster, "ann").await, client(&cluster, "ben").await);
     let [shared, own] = ["plans", "drafts"].map(|name| ann.create_room(name, "", Visibility::Private));
@@ -182,47 +183,47 @@ async fn a_file_that_the_rule_book_bars_is_refused_for_good_with_its_note_and_ca
     ann.invite(&shared, &ben.person(), Role::Member).await.expect("invited");
     put_up(&cluster, "[[files]]\nname = \"Texts\"\ntypes = [\"text/plain\"]\nnote = \"Use the share.\"\n");
     let plan = cluster.data().join("plan.txt");
-    std::fs::write(&plan, "what nobody may send").unwrap();
-    eventually("the leader has heard of the book", || {
+    std::fs::write(&plan, "a forbidden plain text").unwrap();
+    eventually("the leader enforces the policy", || {
         let sent = cluster.try_run("ann", 0, &["send", &shared, "--file", plan.to_str().unwrap()]);
         String::from_utf8_lossy(&sent.stderr).contains("Use the share.")
     })
     .await;
-    let file = ann.upload("plan.txt", &mut Cursor::new("what nobody may send")).await.expect("uploaded");
+    let file = ann.upload("plan.txt", &mut Cursor::new("a forbidden plain text")).await.expect("uploaded");
     let (draft, request) = (Draft::new("look").attaching(file), RequestId::fresh());
     assert_eq!(reason(ann.with_request_id(request).send_draft(&shared, &draft).await), "FILE_BARRED");
     ann.remove(&shared, &ben.person(), "").await.expect("removed");
     let again = ann.with_request_id(request).send_draft(&shared, &draft).await;
-    assert_eq!(reason(again), "FILE_BARRED", "one request has one answer, though nobody else is there by now");
-    ann.send_draft(&own, &draft).await.expect("nobody else is there");
+    assert_eq!(reason(again), "FILE_BARRED", "a retry gets the same refusal, although Ben has left");
+    ann.send_draft(&own, &draft).await.expect("the room has no other member");
     let texts = ann.history(&shared, 0, 0, 100).await.expect("a page").events;
     assert!(texts.iter().all(|event| event.files.is_empty()), "{texts:?}");
 }
 
-// Promise files-stay-whole: No file of a message is deleted because a copied store notes it as unsent, nor by a wrong
-// clock.
+// Promise files-stay-whole: A message's file is never deleted because of a wrong clock, or because a copied store marks
+// it as unsent.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_store_that_was_copied_with_its_old_notes_loses_no_file_of_a_message() {
+async fn stale_upload_marker_does_not_delete_a_sent_file() {
     let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
     let (place, room, store) = (tempfile::tempdir().unwrap(), room(&cluster, "alice"), cluster.data().join("files"));
     let [sent, got] = ["plan.txt", "again.txt"].map(|name| place.path().join(name).display().to_string());
     std::fs::write(&sent, "the only copy").unwrap();
     cluster.run("alice", 0, &["send", &room, "--file", &sent]);
     let noted = || below(&store.join("uploads"));
-    eventually("the keeper has seen the message", || noted().is_empty()).await;
+    eventually("the upload marker is removed", || noted().is_empty()).await;
     let file = std::fs::read_to_string(&below(&store.join("messages"))[0]).unwrap();
     let begun = ask(&cluster, 0, "alice", "/v1/files", &["-X", "POST", "-H", "upload-length: 5"]);
     assert_eq!(begun.code, 201, "{begun:?}");
     cluster.stop();
 
-    // Beside the note of the upload that was never sent, that of the other comes back. Both are days old.
+    // Restore the upload marker of the sent file, next to the marker of the unsent upload. Make both days old.
     std::fs::write(noted()[0].with_file_name(file), "\n").unwrap();
     for note in noted() {
         std::fs::File::open(note).unwrap().set_modified(SystemTime::now() - Duration::from_secs(3 * 86_400)).unwrap();
     }
     cluster.restart();
-    eventually("the keeper has looked at both", || noted().is_empty()).await;
-    assert_eq!(ask(&cluster, 0, "alice", begun.header("location")[0], &["-I"]).code, 404, "what was never sent goes");
+    eventually("both upload markers are removed", || noted().is_empty()).await;
+    assert_eq!(ask(&cluster, 0, "alice", begun.header("location")[0], &["-I"]).code, 404, "the unsent upload is deleted");
     cluster.run("alice", 0, &["file", "get", &room, "2", "--to", &got]);
     assert_eq!(std::fs::read_to_string(got).unwrap(), "the only copy");
 }
