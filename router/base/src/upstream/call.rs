@@ -1,4 +1,4 @@
-//! Retries a call until it is answered or its deadline has passed. Every call is safe to retry: reads change nothing,
+//! Retries a call until it gets a response or its deadline passes. Every call is safe to retry: reads change nothing,
 //! and changes carry a request id.
 
 use std::sync::Arc;
@@ -30,27 +30,27 @@ use crate::principal::Principal;
 use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
-/// What people are told of an unknown outcome.
+/// The error message for an unknown outcome.
 pub(super) const UNKNOWN: &str =
     "timed out waiting for the shard's leader; the outcome is unknown: retry with the same request id";
 
 /// How a failed attempt ended, which decides whether to retry.
 #[derive(Debug)]
 enum Again {
-    /// Nothing was done.
+    /// Nothing was done, because the call did not reach the shard's leader. It is retried.
     Elsewhere(Status),
-    /// Something may have been done.
+    /// The call may have taken effect. It is retried.
     Unknown,
-    /// Stop trying.
+    /// The call was refused, and is not retried.
     Refused(Status),
 }
 
 /// A proposal whose first attempt is in flight.
 #[derive(Debug)]
 pub struct Ticket {
-    /// The link that it was queued for; it goes with the next kick.
+    /// The link on which the proposal was queued. It is sent at the next [`Conn::kick`].
     pub conn: Arc<Conn>,
-    /// The call's id there.
+    /// The call's id on that link.
     pub call: u64,
     /// The shard's leader when the proposal was queued.
     led: Option<NodeId>,
@@ -67,14 +67,14 @@ impl Upstream {
     /// Makes a call to the leader of the target's shard.
     ///
     /// # Errors
-    /// The node's refusal; `UNAVAILABLE` with `RetryInfo` if the outcome is unknown after [`CALL_TIMEOUT`]; or
-    /// `OVERLOADED` for a paged read by a person who has too many in flight.
+    /// Returns the node's refusal, `UNAVAILABLE` with `RetryInfo` if the outcome is unknown after [`CALL_TIMEOUT`], or
+    /// `OVERLOADED` for a paged read by a user who has too many in flight.
     pub async fn call(&self, who: Option<&Principal>, target: Target, call: Call) -> Result<Outcome, Status> {
         let _held = self.page_permit(who, target, &call).await?;
         self.call_permitted(who, target, call).await
     }
 
-    /// [`Upstream::call`], for a caller who holds the permit that a page needs.
+    /// Like [`Upstream::call`], for a caller that already holds the permit for a paged read.
     pub(super) async fn call_permitted(
         &self,
         who: Option<&Principal>,
@@ -96,11 +96,12 @@ impl Upstream {
         answer
     }
 
-    /// Tries the linked nodes in turn, those at this router's site first, until one accepts. For calls that any node
-    /// can forward.
+    /// Tries the linked nodes in turn, starting with those at this router's site, until one accepts. Use it for calls
+    /// that any node can forward.
     ///
     /// # Errors
-    /// If no node accepts. `SEARCH_UNAVAILABLE` is preferred to other refusals, such as a node not knowing the call.
+    /// Fails if no node accepts. `SEARCH_UNAVAILABLE` takes precedence over other refusals, such as a node not
+    /// supporting the call.
     pub async fn ask_any(&self, who: &Principal, call: Call) -> Result<Outcome, Status> {
         let _held = self.page_permit(Some(who), Target::Meta, &call).await?;
         let (started, near) = (Instant::now(), self.directory.nodes_at(&self.hello.site));
@@ -132,8 +133,8 @@ impl Upstream {
         Err(refused)
     }
 
-    /// Asks all linked nodes concurrently, without retries, and returns the answers that are not refusals. `who` is
-    /// `None` when the router asks on its own behalf.
+    /// Calls all linked nodes concurrently, without retries, and returns the responses that are not refusals. `who` is
+    /// `None` when the router calls on its own behalf.
     pub async fn ask_all(&self, who: Option<&Principal>, call: Call, within: Duration) -> Vec<Outcome> {
         let (shard, deadline) = (ShardId::META, Instant::now() + within);
         let call = NodeCall {
@@ -152,7 +153,7 @@ impl Upstream {
     /// Proposes a change and waits until it is committed.
     ///
     /// # Errors
-    /// As [`Upstream::call`].
+    /// See [`Upstream::call`].
     pub async fn propose(&self, who: &Principal, proposal: Proposal) -> Result<Committed, Status> {
         let target = Target::Room(proposal.room);
         let answer = self.call(Some(who), target, Call::Propose(self.as_sent(proposal).into_wire())).await;
@@ -160,7 +161,7 @@ impl Upstream {
         committed(answer?)
     }
 
-    /// The proposal as it is sent to nodes: unchanged, unless the planted bug `DedupPerRouter` is active.
+    /// Returns the proposal as it is sent to nodes: unchanged, unless the planted bug `DedupPerRouter` is active.
     pub fn as_sent(&self, mut proposal: Proposal) -> Proposal {
         if bug::is(Bug::DedupPerRouter) {
             let mut id = *proposal.request.as_bytes();
@@ -172,11 +173,11 @@ impl Upstream {
 
     /// Queues a session's proposal, without a task or timer of its own.
     ///
-    /// The answer goes to `caller`, at the latest soon after [`CALL_TIMEOUT`]. If it is not a commit, continue with
-    /// [`Upstream::go_on`].
+    /// The response goes to `caller`, at the latest soon after [`CALL_TIMEOUT`]. If it is not a commit, continue with
+    /// [`Upstream::retry_proposal`].
     ///
     /// # Errors
-    /// The failed attempt to continue from, if the proposal could not be queued.
+    /// If the proposal cannot be queued, returns the failed attempt from which to retry.
     pub fn submit(
         &self,
         who: &Principal,
@@ -215,7 +216,7 @@ impl Upstream {
     /// Retries a proposal whose first attempt failed.
     ///
     /// # Errors
-    /// As [`Upstream::call`].
+    /// See [`Upstream::call`].
     pub async fn go_on(
         &self,
         who: &Principal,
@@ -236,7 +237,7 @@ impl Upstream {
         committed(answer?)
     }
 
-    /// A proposal of a session was committed by its first try.
+    /// Records the latency of a session's proposal that was committed at the first attempt.
     pub fn submitted(&self, took: Duration) {
         self.metrics.upstream_seconds.observe(took.as_secs_f64());
         failpoint::pass(Point::RouterAck);
@@ -294,7 +295,7 @@ impl Upstream {
         self.directory.route_now(target).ok()??.leader
     }
 
-    /// Where a call goes, and the link there.
+    /// Returns the route of a call, and the link to the shard's leader (or to `hint`).
     fn aim(&self, target: Target, hint: Option<NodeId>) -> Result<(Route, Arc<Conn>), Again> {
         let out_of_reach = |_| match bug::is(Bug::AloneRefusesTaken) {
             true => Again::Refused(status::from_refusal(Refusal::NotAllowed)),
@@ -323,7 +324,7 @@ impl Upstream {
 }
 
 impl Ticket {
-    /// Turns an answer that is not a commit into the state from which to retry.
+    /// Turns a response that is not a commit into the state from which to retry.
     pub fn first(self, answer: CallResult) -> FailedTry {
         let again = match judge(answer) {
             Ok(_) => Again::Refused(refuse::wrong_answer().into_status()),
@@ -333,7 +334,7 @@ impl Ticket {
     }
 }
 
-/// Sleeps for `wait`, or until `news` says that a retry is worthwhile. `news` is checked whenever `told` is notified.
+/// Sleeps for `wait`, or until `should_retry` returns true. The condition is checked whenever `notify` is notified.
 async fn pause_for(wait: Duration, told: &Notify, news: impl Fn() -> bool) {
     let until = Instant::now() + wait;
     loop {
@@ -383,19 +384,19 @@ fn judge_status(status: Status) -> Again {
     }
 }
 
-/// Whether a refusal is the request's final outcome. A retryable refusal or a revoked session rejects only this
-/// attempt, and says nothing about earlier ones.
+/// Returns whether a refusal is the request's final outcome. A retryable refusal or a revoked session rejects only this
+/// attempt, and says nothing about earlier attempts.
 fn settles(status: &Status) -> bool {
     status::retry_after(status).is_none() && status::code_of(status) != Code::Unauthenticated
 }
 
-/// The node that a `NOT_LEADER` names.
+/// Returns the leader that a `NOT_LEADER` status names.
 fn leader_hint(status: &Status) -> Option<NodeId> {
     let info = status::info_of(status)?;
     info.metadata.get("leader")?.parse().ok().filter(|node| *node != 0)
 }
 
-/// The status for clients when nothing was done for lack of a leader. Internal reason codes are not exposed.
+/// Builds the status for clients when nothing was done for lack of a leader. Internal reason codes are not exposed.
 fn no_leader(status: Status) -> Status {
     let text = format!("nothing was done, try again: {}", status.message);
     status::retryable(Code::Unavailable, reason::NO_LEADER, text, Duration::from_millis(500))
@@ -411,7 +412,7 @@ mod tests {
     const LONG: Duration = Duration::from_secs(60);
 
     #[test]
-    fn only_an_answer_to_the_request_settles_it() {
+    fn retryable_and_auth_refusals_are_not_final() {
         let refused = |code, reason| status::new(code, reason, "no");
         assert!(settles(&refused(Code::PermissionDenied, "NOT_MEMBER")));
         assert!(!settles(&refused(Code::Unauthenticated, reason::PERSON_EPOCH_STALE)));
@@ -419,7 +420,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_pause_ends_with_news_of_its_own_leader() {
+    async fn retry_pause_ends_early_when_its_leader_changes() {
         let (told, news) = (Arc::new(Notify::new()), Arc::new(AtomicBool::new(false)));
         #[expect(clippy::disallowed_methods, reason = "a test")]
         let pause = tokio::spawn({
@@ -433,11 +434,11 @@ mod tests {
         assert!(!pause.is_finished(), "updates of other shards are ignored");
         news.store(true, Ordering::SeqCst);
         told.notify_waiters();
-        tokio::time::timeout(LONG / 2, pause).await.expect("it ends at once").unwrap();
+        tokio::time::timeout(LONG / 2, pause).await.expect("the pause ends immediately").unwrap();
     }
 
     #[tokio::test]
-    async fn a_pause_ends_without_news_too() {
+    async fn retry_pause_ends_at_timeout_without_notification() {
         let from = Instant::now();
         let wait = Duration::from_millis(20);
         pause_for(wait, &Notify::new(), || false).await;

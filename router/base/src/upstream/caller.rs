@@ -1,4 +1,4 @@
-//! Delivers a node's answer to the future or session that made the call.
+//! Delivers a node's response to the future or session that made the call.
 
 use std::sync::Arc;
 
@@ -9,16 +9,16 @@ use tokio::sync::oneshot;
 use crate::inbox::{CallResult, Inbox, ProposalOutcome};
 use crate::requests::proposal::Committed;
 
-/// Where the answer to a call goes.
+/// The recipient of a call's response.
 #[derive(Debug)]
 pub enum Caller {
-    /// A future of its own.
+    /// A future that awaits this single call.
     Call(oneshot::Sender<CallResult>),
-    /// A session, with the number of its proposal. Sessions receive their answers in batches.
+    /// A session, with the number of its proposal. Sessions receive their responses in batches.
     Session(Arc<Inbox>, u32),
 }
 
-/// Delivers a batch of answers, and wakes each session once, when all of its answers are there.
+/// Delivers a batch of responses, and wakes each session once, after all of its responses are delivered.
 #[derive(Debug, Default)]
 pub(super) struct Answers {
     wake: Vec<Arc<Inbox>>,
@@ -38,7 +38,7 @@ impl Answers {
         }
     }
 
-    /// Delivers any other answer to its caller.
+    /// Delivers any other response to its caller.
     pub(super) fn otherwise(&mut self, caller: Caller, answer: CallResult) {
         match caller {
             Caller::Call(caller) => drop(caller.send(answer)),
@@ -60,7 +60,7 @@ impl Answers {
         }
     }
 
-    /// Wakes the sessions.
+    /// Wakes the sessions that received responses.
     pub(super) fn tell(self) {
         self.wake.iter().for_each(|inbox| inbox.wake());
     }

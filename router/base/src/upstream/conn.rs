@@ -1,4 +1,4 @@
-//! The sending half of an open link to a node, and the calls that wait for answers on it.
+//! The sending half of an open link to a node, and the calls that await responses on it.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -38,13 +38,13 @@ const BUSY_AFTER_WRITE: Duration = Duration::from_micros(500);
 #[derive(Debug)]
 pub struct Conn {
     pub id: ConnId,
-    /// The newest version of the link's messages that the node speaks.
+    /// The newest link protocol version that the node supports.
     protocol: u32,
     outgoing: Arc<Outgoing>,
     pub(super) round_trip: RoundTrip,
 }
 
-/// What the connection shares with its writer.
+/// The state that the connection shares with its writer.
 #[derive(Debug, Default)]
 pub(super) struct Outgoing(Mutex<State>);
 
@@ -53,7 +53,7 @@ struct State {
     waiting: WaitingCalls,
     window: Window,
     batches: Batches,
-    /// The link is gone.
+    /// Whether the link has closed.
     closed: bool,
 }
 
@@ -62,15 +62,15 @@ impl Conn {
         Self { id, protocol, outgoing, round_trip: RoundTrip::default() }
     }
 
-    /// Sends a call and waits for its answer until `deadline`, or a little longer: see [`Conn::expire`]. Dropping the future forgets
-    /// the call.
+    /// Sends a call and waits for its response until `deadline`, or a little longer: see [`Conn::expire`]. Dropping the
+    /// future abandons the call.
     pub(super) async fn call(&self, shard: ShardId, mut call: NodeCall, deadline: Instant) -> CallResult {
         if !self.knows_later_actions()
             && let Some(Call::Propose(wanted)) = &mut call.call
         {
             match convert::spelled_out(wanted) {
                 Some(spelled_out) => *wanted = spelled_out,
-                // The node is of the first feature level, and so is the cluster.
+                // The node only supports the first feature level, so the cluster is at that level too.
                 None => return Ok(Outcome::Status(status::from_refusal(Refusal::LevelTooLow))),
             }
         }
@@ -84,12 +84,12 @@ impl Conn {
         self.kick();
         let forget = Forget { conn: self, id };
         let answer = answered.await.unwrap_or(Err(Lost::Unknown));
-        // The code that answered has already removed the call, so the guard must not run.
+        // The code that delivered the response has already removed the call, so the guard must not run.
         std::mem::forget(forget);
         answer
     }
 
-    /// Whether the node knows the actions of later feature levels than the first.
+    /// Returns whether the node supports actions of feature levels above the first.
     pub(super) fn knows_later_actions(&self) -> bool {
         self.protocol >= convert::ENCODED_ACTIONS
     }
@@ -99,7 +99,8 @@ impl Conn {
         self.protocol >= BATCHED_READS
     }
 
-    /// Queues a proposal, whose answer comes to `caller`; it is on its way after the next [`Conn::kick`]. Returns the call's id.
+    /// Queues a proposal, whose response goes to `caller`. It is sent after the next [`Conn::kick`]. Returns the call's
+    /// id.
     pub(super) fn propose(&self, call: ProposeCall<'_>, deadline: Instant, caller: Caller) -> Result<u64, Lost> {
         let waiting = Waiting { shard: call.shard, deadline, caller, lane: None };
         self.put(waiting, |id| Item::Propose(ProposeCall { id, ..call }))
@@ -134,7 +135,7 @@ impl Conn {
         wake(writer);
     }
 
-    /// Queues an item that gets no answer, and wakes the writer. Never blocks.
+    /// Queues an item that gets no response, and wakes the writer. Never blocks.
     pub(super) fn send(&self, item: Item<'_>) -> Result<(), Lost> {
         {
             let mut state = self.outgoing.lock();
@@ -149,7 +150,7 @@ impl Conn {
         Ok(())
     }
 
-    /// Delivers a batch of answers: the committed proposals, and all other replies.
+    /// Delivers a batch of responses: the committed proposals, and all other replies.
     pub fn answer(&self, committed: wire::Committed, others: Vec<NodeReply>) {
         let wire::Committed { calls, seqs, times_us } = committed;
         let mut answers = Answers::default();
@@ -177,7 +178,8 @@ impl Conn {
         self.lose(Lost::Late, |call| call.deadline <= now);
     }
 
-    /// The shard has another leader: calls to this node may never be answered.
+    /// Fails the shard's pending calls with an unknown outcome. This node no longer leads the shard, and may never
+    /// respond to them.
     pub(super) fn deposed(&self, shard: ShardId) {
         self.lose(Lost::Unknown, |call| call.shard == shard);
     }
@@ -211,14 +213,14 @@ impl Conn {
         self.lose(Lost::Unknown, |_| true);
     }
 
-    /// Calls that wait for their answers.
+    /// Returns the number of calls that await responses.
     pub(super) fn in_flight(&self) -> usize {
         self.outgoing.lock().waiting.len()
     }
 }
 
 impl State {
-    /// Takes a call out, and its place in the window.
+    /// Removes a call, and frees its place in the window.
     fn remove(&mut self, id: u64) -> Option<Waiting> {
         let waiting = self.waiting.remove(id)?;
         if let Some(lane) = waiting.lane {
@@ -260,8 +262,8 @@ impl State {
     }
 }
 
-/// Fails these calls with `why`. Returns true if `own` is among them; that call is skipped, since its caller is still
-/// here and gets the error directly.
+/// Fails these calls with `why`. Returns true if the call `own` is among them. That call is skipped, because its caller
+/// gets the error as a return value.
 fn tell(lost: Vec<(u64, Waiting)>, why: Lost, own: u64) -> bool {
     let (mut answers, mut of_own) = (Answers::default(), false);
     for (id, call) in lost {
@@ -288,7 +290,7 @@ impl Drop for Conn {
 }
 
 impl Outgoing {
-    /// Ends the stream of its [`Writer`], and drops what waits to be written.
+    /// Ends the [`Writer`]'s stream, and drops all queued batches.
     pub(super) fn close(&self) {
         let writer = {
             let mut state = self.lock();
@@ -303,10 +305,11 @@ impl Outgoing {
     }
 }
 
-/// The outgoing half of a link: the hello, then everything that waits, as few batches as possible, until the link is closed.
+/// The outgoing stream of a link. It yields the hello, and then all queued items in as few batches as possible, until
+/// the link is closed.
 ///
-/// On a busy link, it yields once before writing, so that other sessions can add to the batch. On a quiet link, yielding
-/// would only wake another worker thread.
+/// On a busy link, it yields to the scheduler once before writing, so that other sessions can add to the batch. On a
+/// quiet link, yielding would only wake another worker thread.
 #[derive(Debug)]
 pub(super) struct Writer {
     hello: Option<LinkHello>,
@@ -370,7 +373,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_writer_yields_only_on_a_busy_link() {
+    fn writer_yields_only_on_a_busy_link() {
         let outgoing = Arc::<Outgoing>::default();
         let conn = Conn::new(ConnId { node: 1, generation: 1 }, PUBLIC_READS, outgoing.clone());
         let mut writer = Writer::new(LinkHello::default(), outgoing);

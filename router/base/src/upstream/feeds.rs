@@ -9,17 +9,18 @@ use super::batch::Item;
 use crate::conn_id::ConnId;
 use crate::directory::Target;
 
-/// Where hubs get their entries.
+/// The source from which hubs get their rooms' entries.
 pub trait Feeds: Send + Sync {
-    /// Asks the node that leads the room's shard; the connection it was asked on, or `None` if there is none now.
+    /// Subscribes at the leader of the room's shard. Returns the connection that was used, or `None` if none is
+    /// available.
     fn subscribe(&self, room: RoomId, start: Start) -> Option<ConnId>;
-    /// Ends a feed.
+    /// Ends a subscription.
     fn unsubscribe(&self, conn: ConnId, room: RoomId);
-    /// The node that leads the room's shard, as far as is known.
+    /// Returns the leader of the room's shard, if known.
     fn leader(&self, room: RoomId) -> Option<u64>;
 }
 
-/// From where on a subscription is wanted.
+/// The position at which a subscription starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Start {
     /// From the room's head.

@@ -19,13 +19,13 @@ use super::Upstream;
 use super::conn::{Conn, Outgoing, Writer};
 use crate::conn_id::ConnId;
 
-/// The link's path.
+/// The gRPC path of the `Link` method.
 const LINK: PathAndQuery = PathAndQuery::from_static("/hansard.cluster.v1.EdgeService/Link");
-/// The newest version of the link's messages that this router speaks.
+/// The newest link protocol version that this router supports.
 const PROTOCOL: u32 = hansard_proto::methods::BATCHED_READS;
-/// How long a node may take to say welcome.
+/// How long a node may take to send its welcome.
 const WELCOME_TIMEOUT: Duration = Duration::from_secs(5);
-/// Largest batch from a node: pages and feeds of up to 1 MiB each, several to a batch.
+/// The maximum size of a batch from a node, in bytes. A batch holds several pages and feeds of up to 1 MiB each.
 const MAX_BATCH: usize = 64 << 20;
 
 /// Why a link could not be opened, or has ended.
@@ -47,7 +47,7 @@ pub enum LinkError {
     Alias,
 }
 
-/// A link whose node has said welcome. Calls use it once it is given to [`Upstream::register`].
+/// A link whose node has sent its welcome. Calls use it once it is passed to [`Upstream::register`].
 pub struct OpenLink {
     /// The sending half.
     pub conn: Arc<Conn>,
@@ -60,10 +60,11 @@ pub struct OpenLink {
 }
 
 impl Upstream {
-    /// Opens a link to the node at `address`, and checks that the node is of this router's cluster.
+    /// Opens a link to the node at `address`, and checks that the node belongs to this router's cluster.
     pub async fn connect(&self, address: &str) -> Result<OpenLink, LinkError> {
         let outgoing = Arc::<Outgoing>::default();
-        // The connection lives as long as the stream of requests, and the node would count it among its links for ever.
+        // Close the request stream on failure. Otherwise it keeps the connection open, and the node counts it as a link
+        // forever.
         self.handshake(address, outgoing.clone()).await.inspect_err(|_| outgoing.close())
     }
 

@@ -52,11 +52,11 @@ pub struct Upstream {
     conns: RwLock<HashMap<NodeId, Arc<Conn>>>,
     generation: AtomicU64,
     review: Notify,
-    /// Wakes the tasks that hold another address of an already linked node, whose link may have ended.
+    /// Notified when a link ends. It wakes the tasks that hold another address of an already linked node.
     unlinked: Notify,
-    /// Wakes calls that wait for a leader: some shard has another one.
+    /// Notified when any shard's leader changes. It wakes the calls that wait for a leader.
     led: Notify,
-    /// Permits for the paged reads in flight, by person and shard.
+    /// Permits for the paged reads in flight, by user and shard.
     pages: Shares<(PersonId, ShardId)>,
 }
 
@@ -112,12 +112,12 @@ impl Upstream {
         self.unlinked.notified()
     }
 
-    /// The placement changed.
+    /// Signals that the placement has changed, which completes [`Self::review_due`].
     pub fn placement_changed(&self) {
         self.review.notify_one();
     }
 
-    /// The shard has another leader: calls that wait for the former one are made again.
+    /// Handles a shard's change of leader: calls that wait for the former leader are retried.
     pub fn leader_changed(&self, shard: ShardId, leader: NodeId) {
         for conn in self.conns().into_iter().filter(|conn| conn.id.node != leader) {
             conn.deposed(shard);
@@ -130,13 +130,13 @@ impl Upstream {
         self.conns().iter().for_each(|conn| conn.expire(now));
     }
 
-    /// The number of open links, and of calls that wait for answers.
+    /// Returns the number of open links, and the number of calls that await responses.
     pub fn load(&self) -> (usize, usize) {
         let conns = self.conns();
         (conns.len(), conns.iter().map(|conn| conn.in_flight()).sum())
     }
 
-    /// Whether the target's shard is at home in another office, of whose nodes none is linked.
+    /// Returns whether the home office of the target's shard is another office, and none of its nodes is linked.
     pub fn has_lost_home_of(&self, target: Target) -> bool {
         let home = self.directory.home_site(target).filter(|home| *home != self.hello.site);
         home.is_some_and(|home| self.directory.nodes_at(&home).into_iter().all(|node| self.conn(node).is_none()))
@@ -147,8 +147,8 @@ impl Upstream {
         self.conns().iter().map(|conn| conn.id).collect()
     }
 
-    /// Passes a signal to the leader of its room's shard, or of the person's home shard. Where that cannot be reached, another node may
-    /// do: each passes on what concerns all routers.
+    /// Sends a signal to the leader of its room's shard, or of the user's home shard. If that leader is unreachable,
+    /// another node is used, since every node forwards the signals that concern all routers.
     pub fn signal(&self, target: Target, signal: Signal) {
         let leader = self.directory.route(target).and_then(|route| route.leader);
         let conn = leader.and_then(|node| self.conn(node)).or_else(|| self.conns().into_iter().next());
@@ -157,14 +157,14 @@ impl Upstream {
         }
     }
 
-    /// Passes a signal to every node.
+    /// Sends a signal to every node.
     pub fn signal_all(&self, signal: &Signal) {
         for conn in self.conns() {
             let _ = conn.send(Item::Signal(signal.clone()));
         }
     }
 
-    /// A duration between half of `around` and one and a half times it.
+    /// Returns a random duration between 0.5 and 1.5 times `around`.
     pub fn jittered(&self, around: Duration) -> Duration {
         let micros = u64::try_from(around.as_micros()).unwrap_or(u64::MAX);
         Duration::from_micros(micros / 2 + self.seams.entropy.below(micros))

@@ -1,4 +1,4 @@
-//! Reads from the nearest replica: of a stated age, or as of when its shard was last reached.
+//! Reads from the nearest replica, either with bounded staleness or as of the replica's last contact with its leader.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -19,17 +19,18 @@ use super::{Conn, Upstream};
 use crate::directory::Target;
 use crate::principal::Principal;
 
-/// How long the nearest replica may take to answer before the leader is asked. The replica itself asks the leader, with
-/// a shorter timeout.
+/// How long the nearest replica may take to respond before the router calls the leader. The replica itself calls the
+/// leader, with a shorter timeout.
 const NEAR: Duration = Duration::from_millis(1_500);
-/// How long a leader is waited for before the nearest replica is asked whether it has lost it, and again each time.
+/// How long to wait for the leader before asking the nearest replica whether it has lost contact with the leader. The
+/// question is repeated at this interval.
 pub(super) const HEAD_START: Duration = Duration::from_millis(700);
-/// Pings of one measurement. The quickest counts, since the others have waited behind something.
+/// The number of pings per measurement. The fastest counts, since the others were delayed by queueing.
 const PINGS: usize = 3;
-/// The least pause between two measurements of a link.
+/// The minimum interval between two measurements of a link.
 const MEASURE_AGAIN: Duration = Duration::from_secs(30);
 
-/// The round trip of a link. It is measured only while somebody reads near.
+/// A link's round-trip time. It is measured only while clients read from nearby replicas.
 #[derive(Debug, Default)]
 pub(super) struct RoundTrip {
     measured: Mutex<Option<Duration>>,
@@ -37,7 +38,7 @@ pub(super) struct RoundTrip {
 }
 
 impl RoundTrip {
-    /// The last measurement. Asking has the next one made.
+    /// Returns the last measurement, and requests a new one.
     fn get(&self) -> Option<Duration> {
         self.wanted.notify_one();
         *self.measured.lock().unwrap_or_else(PoisonError::into_inner)
@@ -45,7 +46,8 @@ impl RoundTrip {
 }
 
 impl Conn {
-    /// Measures the round trip whenever it is wanted; never returns. A node that knows no ping refuses it as quickly.
+    /// Measures the round-trip time whenever it is requested. Never returns. A node that does not support pings refuses
+    /// them just as fast.
     pub async fn measure_round_trips(&self) {
         loop {
             self.round_trip.wanted.notified().await;
@@ -68,20 +70,20 @@ impl Conn {
 }
 
 impl Upstream {
-    /// Asks the nearest replica of the target's shard for a page, without retrying.
+    /// Reads a page from the nearest replica of the target's shard, without retrying.
     ///
-    /// `None` means that the caller must ask the leader: no replica is linked, it did not answer in time, or the person
-    /// has too many paged reads in flight.
+    /// `None` means that the caller must read from the leader: no replica is linked, the replica did not respond in
+    /// time, or the user has too many paged reads in flight.
     pub async fn ask_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
         let _held = self.try_page_permit(who, target)?;
         self.ask_nearest(who, target, call, false).await.filter(|outcome| !matches!(outcome, Outcome::Status(_)))
     }
 
-    /// Makes a read at the leader of the target's shard or, if the nearest replica has lost that leader, at that replica,
-    /// whose answer is [`Outcome::AsOf`].
+    /// Reads from the leader of the target's shard. If the nearest replica has lost contact with that leader, reads
+    /// from the replica instead, which responds with [`Outcome::AsOf`].
     ///
     /// # Errors
-    /// As [`Upstream::call`]; `OUT_OF_REACH` if no replica can be reached that may answer.
+    /// See [`Upstream::call`]. Also fails with `OUT_OF_REACH` if no reachable replica may serve the read.
     pub async fn call_as_of(&self, who: &Principal, target: Target, call: Call) -> Result<Outcome, Status> {
         if !self.directory.has_homes() {
             return self.call(Some(who), target, call).await;
@@ -89,7 +91,7 @@ impl Upstream {
         if self.nearest(target).is_none() {
             return Err(status::from_refusal(Refusal::OutOfReach));
         }
-        // One permit serves both ways, as one of them answers.
+        // One permit covers both the leader and the replica, since only one of them returns the page.
         let _held = self.page_permit(Some(who), target, &call).await?;
         let near = || async {
             match self.ask_nearest(who, target, call.clone(), true).await? {
@@ -139,7 +141,7 @@ impl Upstream {
         Some(outcome)
     }
 
-    /// The link with the shortest round trip among those to the voters and observers of the target's shard.
+    /// Returns the link with the shortest round-trip time to a voter or observer of the target's shard.
     fn nearest(&self, target: Target) -> Option<Arc<Conn>> {
         let here = self.directory.nodes_at(&self.hello.site);
         let linked = self.directory.replicas(target).into_iter().filter_map(|node| self.conn(node));
@@ -147,7 +149,8 @@ impl Upstream {
     }
 }
 
-/// Until a link is measured, the name of its site is all that is known.
+/// Returns the distance by which links are ranked. An unmeasured link is nearest if it is at this site, and farthest
+/// otherwise.
 fn distance(round_trip: Option<Duration>, is_own_site: bool) -> Duration {
     round_trip.unwrap_or(if is_own_site { Duration::ZERO } else { Duration::MAX })
 }
@@ -157,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_measured_counts_before_the_name_of_a_site() {
+    fn measured_round_trip_takes_precedence_over_site() {
         let [quick, slow] = [2, 220].map(|ms| Some(Duration::from_millis(ms)));
         assert!(distance(quick, false) < distance(slow, true));
         assert!(distance(None, true) < distance(quick, false));

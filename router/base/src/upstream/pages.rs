@@ -1,4 +1,4 @@
-//! Bounds the paged reads that one person has in flight, since their answers are far larger than their requests.
+//! Limits the paged reads that one user has in flight, since their responses are far larger than their requests.
 
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::node_call::Call;
@@ -14,10 +14,11 @@ use crate::principal::Principal;
 use crate::refuse;
 
 impl Upstream {
-    /// Acquires a permit for a paged read; waits while this person has too many under way. `None` for other calls.
+    /// Acquires a permit for a paged read, and waits while the user has too many in flight. Returns `None` for other
+    /// calls.
     ///
     /// # Errors
-    /// No permit came free within the time of a call; nothing was done.
+    /// Fails if no permit becomes free within [`CALL_TIMEOUT`]. Nothing was done in that case.
     pub(super) async fn page_permit(
         &self,
         who: Option<&Principal>,
@@ -29,7 +30,7 @@ impl Upstream {
         share.map(Some).ok_or_else(|| refuse::overloaded("page reads per user and shard", PAGES_PER_PERSON))
     }
 
-    /// A permit for a paged read, if one is free now.
+    /// Acquires a permit for a paged read, if one is free now.
     pub(super) fn try_page_permit(&self, who: &Principal, target: Target) -> Option<Share> {
         self.pages.take(self.holder(who, target))
     }

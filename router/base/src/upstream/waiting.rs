@@ -1,4 +1,4 @@
-//! Calls that wait for their answers on a link.
+//! The calls that await responses on a link.
 
 use hansard_domain::ShardId;
 use tokio::time::Instant;
@@ -6,21 +6,21 @@ use tokio::time::Instant;
 use super::caller::Caller;
 use crate::limits::LINK_CALLS;
 
-/// The number of low bits of a call's id that index its slot; the others count how often the slot was used.
+/// The number of low bits of a call's id that index its slot. The high bits count how often the slot has been used.
 const PLACE_BITS: u32 = LINK_CALLS.trailing_zeros();
-const _: () = assert!(LINK_CALLS.is_power_of_two(), "places are the lowest bits of ids");
+const _: () = assert!(LINK_CALLS.is_power_of_two(), "a slot's index is the low bits of an id");
 
-/// One call.
+/// A call that awaits its response.
 #[derive(Debug)]
 pub(super) struct Waiting {
     pub(super) shard: ShardId,
     pub(super) deadline: Instant,
     pub(super) caller: Caller,
-    /// The lane of the link's window that it is under way in; none while it is held back.
+    /// The window lane in which the call is in flight, or `None` while it is held back.
     pub(super) lane: Option<usize>,
 }
 
-/// The calls that wait on one link, at most [`LINK_CALLS`]. They are found by their slot, without a search.
+/// The pending calls of one link, at most [`LINK_CALLS`]. A call's id gives its slot, so no search is needed.
 #[derive(Debug, Default)]
 pub(super) struct WaitingCalls {
     places: Vec<Slot>,
@@ -53,14 +53,14 @@ impl WaitingCalls {
         Some(u64::from(place.turn) << PLACE_BITS | u64::from(at))
     }
 
-    /// Takes a call out, if it waits still.
+    /// Removes a call, if it is still pending.
     pub(super) fn remove(&mut self, id: u64) -> Option<Waiting> {
         let (_, call) = self.place(id)?.call.take()?;
         self.free.push(at(id) as u32);
         Some(call)
     }
 
-    /// A call, if it waits still.
+    /// Returns a call, if it is still pending.
     pub(super) fn get_mut(&mut self, id: u64) -> Option<&mut Waiting> {
         self.place(id)?.call.as_mut().map(|(_, call)| call)
     }
@@ -82,7 +82,6 @@ impl WaitingCalls {
         taken.into_iter().map(|(_, call)| call).collect()
     }
 
-    /// How many there are.
     pub(super) fn len(&self) -> usize {
         self.places.len() - self.free.len()
     }
@@ -104,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_not_used_again_and_there_is_a_bound() {
+    fn call_ids_are_not_reused_and_capacity_is_bounded() {
         let mut calls = WaitingCalls::default();
         let first = calls.add(waiting(1)).unwrap();
         assert!(calls.remove(first).is_some() && calls.remove(first).is_none());
@@ -120,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn are_taken_in_the_order_in_which_they_were_added() {
+    fn calls_are_extracted_in_insertion_order() {
         let mut calls = WaitingCalls::default();
         let ids: Vec<u64> = (0..3).map(|_| calls.add(waiting(1)).unwrap()).collect();
         calls.remove(ids[0]);

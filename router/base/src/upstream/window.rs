@@ -12,7 +12,7 @@ use crate::limits::{HELD_BYTES, HELD_LEAST_BYTES, WINDOW_CALLS, WINDOW_CALLS_PER
 pub(super) struct Window {
     lanes: Vec<Lane>,
     under_way: usize,
-    /// Calls that wait, in all lanes.
+    /// The number of queued calls in all lanes.
     held: usize,
     /// The lane at which the next search for a sendable call starts, so that shards are served round-robin.
     turn: usize,
@@ -26,7 +26,7 @@ struct Lane {
     held: FairQueue<PersonId, QueuedCall>,
 }
 
-/// A call that waits, as it will be sent.
+/// A queued call, already encoded.
 #[derive(Debug)]
 pub(super) struct QueuedCall {
     pub(super) id: u64,
@@ -34,7 +34,7 @@ pub(super) struct QueuedCall {
 }
 
 impl Window {
-    /// The number of the shard's lane. There are as many as a node has shards.
+    /// Returns the index of the shard's lane, and creates the lane if needed. There is one lane per shard of the node.
     pub(super) fn lane(&mut self, shard: ShardId) -> usize {
         self.lanes.iter().position(|lane| lane.shard == shard).unwrap_or_else(|| {
             self.lanes.push(Lane { shard, under_way: 0, held: FairQueue::new(HELD_BYTES, 0) });
@@ -42,7 +42,7 @@ impl Window {
         })
     }
 
-    /// Whether a call may be sent at once; if so, it is counted as in flight.
+    /// Returns whether a call may be sent immediately, and if so counts it as in flight.
     pub(super) fn enter(&mut self, lane: usize) -> bool {
         // A lane holds calls only while it or the window is full, because `next` runs whenever a call completes.
         let may = self.lanes[lane].held.is_empty() && self.has_room(lane);
@@ -52,7 +52,7 @@ impl Window {
         may
     }
 
-    /// Queues a call. Returns the calls evicted for lack of room, which may include this one.
+    /// Queues a call. Returns the calls that were evicted for lack of space, which may include this call.
     pub(super) fn hold(&mut self, lane: usize, person: PersonId, held: QueuedCall) -> Vec<QueuedCall> {
         let weight = held.call.len().max(HELD_LEAST_BYTES);
         let too_many = self.lanes[lane].held.push(person, weight, held);
@@ -60,7 +60,7 @@ impl Window {
         too_many
     }
 
-    /// A call is not under way any more.
+    /// Counts a call as no longer in flight.
     pub(super) fn done(&mut self, lane: usize) {
         self.lanes[lane].under_way -= 1;
         self.under_way -= 1;
@@ -104,7 +104,7 @@ mod tests {
 
     // Promise clients-are-isolated.
     #[test]
-    fn who_floods_a_shard_holds_up_neither_others_there_nor_other_shards() {
+    fn flooding_user_does_not_starve_other_users_or_shards() {
         let mut window = Window::default();
         let [one, two] = [1, 2].map(|shard| window.lane(ShardId::from_bytes([shard; 16])));
         for _ in 0..WINDOW_CALLS_PER_SHARD {
@@ -113,7 +113,7 @@ mod tests {
         for id in 0..100 {
             assert!(!window.enter(one) && window.hold(one, FLOODER, held(id)).is_empty());
         }
-        assert!(window.next().is_none(), "the shard has enough");
+        assert!(window.next().is_none(), "the shard's window is full");
         assert!(window.hold(one, OTHER, held(100)).is_empty() && window.hold(two, OTHER, held(200)).is_empty());
         assert!(window.next().is_some_and(|(lane, held)| lane == two && held.id == 200));
         let mut next = || {
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_is_bounded_and_whoever_has_most_gives_way() {
+    fn full_queue_evicts_calls_of_the_heaviest_user() {
         let mut window = Window::default();
         let lane = window.lane(ShardId::from_bytes([1; 16]));
         let most = (HELD_BYTES / HELD_LEAST_BYTES) as u64;
