@@ -1,8 +1,8 @@
-//! Reads and changes people's accounts and credentials, which the cluster's `meta` group keeps.
+//! Reads and changes users' accounts and credentials, which the cluster's `meta` group stores.
 //!
-//! A browser's session is a [`Secret`] in a cookie, of which the cluster keeps only the hash. The page never sees it:
-//! it gets a token that is derived from it, is good for an hour, and needs no write. Ending a credential cuts its live
-//! sessions within a second.
+//! A browser session is a [`Secret`] in a cookie, of which the cluster stores only the hash. The web page never sees
+//! the secret. It gets a derived token, which is valid for an hour and needs no write to issue. Ending a credential
+//! closes its open sessions within a second.
 //!
 //! Passwords and passkeys are opaque to this module. Every change has a request id, which a retry must repeat.
 
@@ -33,7 +33,8 @@ use hansard_runtime::{Clock, Entropy};
 
 pub use secret::{PageToken, Secret, sha256};
 
-/// Longest name of a session or a passkey that is kept, bytes: providers stay below 50, and authenticators below 100.
+/// The maximum stored length of a session's or passkey's external id, in bytes. Identity providers stay below 50, and
+/// authenticators below 100.
 const MAX_NAME_BYTES: usize = 256;
 
 /// Calls to `meta` about accounts and credentials.
@@ -44,32 +45,29 @@ pub struct Accounts<'a> {
     entropy: &'a dyn Entropy,
 }
 
-/// A person with their account, as `meta` has them.
+/// A user and their account, as stored in `meta`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
-    /// The person.
     pub person: PersonId,
-    /// The person's epoch.
+    /// The user's epoch.
     pub epoch: u64,
-    /// The person's account; empty if they have none.
+    /// The user's account, which is empty if they have none.
     pub account: Account,
-    /// The newest notice that the person has accepted; for a bot, that its owner has accepted.
+    /// The newest notice version that the user has accepted, or for a bot, that its owner has accepted.
     pub notice: u64,
 }
 
-/// A credential with its holder; for an invitation, the holder is the person who invited.
+/// A credential with its holder. For an invitation, the holder is the inviting user.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HeldCredential {
-    /// Its id.
     pub id: CredentialId,
-    /// What it is.
     pub credential: Credential,
     /// The holder; `None` for an invitation that was created on a node's machine.
     pub(crate) holder: Option<Holder>,
 }
 
 impl Holder {
-    /// Decodes a node's view of a person.
+    /// Decodes a node's view of a user.
     pub fn read(view: &wire::PersonView) -> Result<Self, Status> {
         let damaged = || wrong_answer().into_status();
         let account = match view.account.is_empty() {
@@ -80,7 +78,7 @@ impl Holder {
         Ok(Self { person, epoch: view.epoch, account, notice: view.notice })
     }
 
-    /// The person's display name, or their user name if they have none.
+    /// Returns the user's display name, or their user name if they have none.
     pub fn name(&self) -> &str {
         match self.account.attributes.text(Attribute::Name) {
             "" => self.account.attributes.text(Attribute::UserName),
@@ -88,10 +86,10 @@ impl Holder {
         }
     }
 
-    /// Whether the person may come in.
+    /// Checks that the account is active.
     ///
     /// # Errors
-    /// `PERSON_INACTIVE`.
+    /// Fails with `PERSON_INACTIVE` if it is deactivated.
     pub(crate) fn check_active(&self) -> Result<(), Status> {
         match self.account.attributes.has(Attribute::Inactive) {
             true => Err(status::from_refusal(Refusal::PersonInactive)),
@@ -99,12 +97,12 @@ impl Holder {
         }
     }
 
-    /// Where the person belongs.
+    /// Returns the user's zone.
     pub fn zone(&self) -> Zone {
         self.account.attributes.number(Attribute::Zone).and_then(Zone::from_number).unwrap_or_default()
     }
 
-    /// The person, for calls about their own account while they sign in.
+    /// Returns a principal for calls about the user's own account during sign-in.
     pub fn principal(&self) -> Principal {
         Principal {
             person: self.person,
@@ -127,9 +125,9 @@ impl<'a> Accounts<'a> {
         Self { upstream, clock, entropy }
     }
 
-    /// Resolves an issuer's subject to a person, and allocates an id if the subject is new.
+    /// Resolves an issuer's subject to a user, and allocates an id if the subject is new.
     ///
-    /// `former` is another subject by which the person may have been known at this issuer; empty if there is none.
+    /// `former` is another subject by which the user may have been known at this issuer, or empty if there is none.
     pub async fn person(&self, issuer: &str, subject: &str, former: &str) -> Result<Holder, Status> {
         let call = Call::ResolvePerson(wire::ResolvePerson {
             issuer: issuer.to_owned(),
@@ -160,7 +158,7 @@ impl<'a> Accounts<'a> {
         }
     }
 
-    /// The person with this user name, whatever its case.
+    /// Finds the user with this user name, ignoring case.
     pub async fn by_user_name(&self, name: &str) -> Result<Option<Holder>, Status> {
         self.find(wire::FindAccounts { user_name: name.to_owned(), ..wire::FindAccounts::default() }).await
     }
@@ -182,8 +180,8 @@ impl<'a> Accounts<'a> {
 
     /// Creates a browser session that lasts `life_s` seconds, at most 400 days.
     ///
-    /// `label` names the browser in the person's list of sessions. `operator` says that the identity provider grants
-    /// that role, for the session's lifetime. `named` is the provider's session id, or empty.
+    /// `label` names the browser in the user's list of sessions. `operator` says that the identity provider grants that
+    /// role, for the session's lifetime. `provider_session` is the provider's session id, or empty.
     pub(crate) async fn begin_session(
         &self,
         holder: &Holder,
@@ -211,7 +209,7 @@ impl<'a> Accounts<'a> {
         Ok((secret, expires_s))
     }
 
-    /// The credential of this secret, if it exists and has not expired.
+    /// Returns this secret's credential, if it exists and has not expired.
     pub async fn by_secret(&self, secret: &Secret) -> Result<Option<HeldCredential>, Status> {
         let found = self.credential(secret.id()).await?;
         let good = |held: &HeldCredential| held.credential.attributes.get(Attribute::SecretHash) == secret.hash();
@@ -227,7 +225,7 @@ impl<'a> Accounts<'a> {
         Ok(read_credential(self.upstream, wanted).await?.and_then(|held| held.holder))
     }
 
-    /// All of a person's credentials of one kind.
+    /// Returns all of a user's credentials of one kind.
     pub async fn credentials(
         &self,
         holder: &Holder,
@@ -248,27 +246,28 @@ impl<'a> Accounts<'a> {
         Ok(all.into_iter().filter(|(_, row)| row.kind == kind).collect())
     }
 
-    /// The token that a page uses instead of the session's secret, and its expiry: in an hour, or with the session.
+    /// Returns the token that a web page uses instead of the session's secret, and its expiry. It expires in an hour,
+    /// or with the session if that is sooner.
     pub fn page_token(&self, secret: &Secret, session: &Credential) -> (String, i64) {
         let expires_s = session.expires_s().min(self.now_s() + DERIVED_TOKEN_LIFE_S);
         (secret.page_token(expires_s), expires_s)
     }
 
-    /// Ends a credential of the person's.
+    /// Ends one of the user's credentials.
     pub async fn end(&self, holder: &Holder, request: RequestId, id: CredentialId) -> Result<(), Status> {
         self.change(Some(&self.principal(holder)?), request, &AccountAction::EndCredential(id)).await.map(drop)
     }
 
-    /// Revokes all of the person's existing sessions and tokens. Passwords and passkeys stay valid.
+    /// Revokes all of the user's existing sessions and tokens. Passwords and passkeys stay valid.
     pub(crate) async fn end_all(&self, holder: &Holder, request: RequestId) -> Result<(), Status> {
         let command = wire::operate::Command::RevokePerson(bytes(holder.person));
         let call = Call::Operate(wire::Operate { request_id: bytes(request), command: Some(command) });
-        // Revoking is an operator's command, but people may apply it to themselves.
+        // Revoking is an operator's command, but users may apply it to themselves.
         let who = Principal { operator: true, ..self.principal(holder)? };
         self.upstream.call(Some(&who), Target::Meta, call).await.map(drop)
     }
 
-    /// The hash of the person's password, as [`Accounts::set_password`] was given it.
+    /// Returns the user's password hash, as it was passed to [`Accounts::set_password`].
     pub async fn password(&self, person: PersonId) -> Result<Option<String>, Status> {
         let found = self.credential(password_id(person)).await?;
         Ok(found.and_then(|held| String::from_utf8(held.credential.data.to_vec()).ok()))
@@ -277,8 +276,8 @@ impl<'a> Accounts<'a> {
     /// Counts a password attempt across all routers, before it is verified. Returns how long to wait if there were too
     /// many.
     ///
-    /// `right` says that the password proved correct, so the attempt does not count. `most` is the limit for passwords
-    /// checked by the company's directory, which locks accounts beyond it; it is 0 for local passwords.
+    /// `right` says that the password proved correct, so the attempt does not count. `max_attempts` is the limit for
+    /// passwords checked by the company's directory, which locks accounts beyond it. It is 0 for local passwords.
     pub(crate) async fn count_guess(
         &self,
         account: &str,
@@ -294,18 +293,19 @@ impl<'a> Accounts<'a> {
         }
     }
 
-    /// Gives the person a password, or another one.
+    /// Sets or replaces the user's password hash.
     pub(crate) async fn set_password(&self, holder: &Holder, request: RequestId, hash: &str) -> Result<(), Status> {
         let (id, kind) = (password_id(holder.person), CredentialKind::Password);
         self.keep(holder, request, (id, kind), Attributes::default(), hash.as_bytes()).await
     }
 
-    /// A passkey, by the id that its authenticator gave it, with what [`Accounts::add_passkey`] was given.
+    /// Finds a passkey by its authenticator's credential id. Its data is the state that was passed to
+    /// [`Accounts::add_passkey`].
     pub(crate) async fn passkey(&self, raw_id: &[u8]) -> Result<Option<HeldCredential>, Status> {
         self.credential(passkey_id(raw_id)).await
     }
 
-    /// Adds a passkey for the person, or replaces the stored state of an existing one.
+    /// Adds a passkey for the user, or replaces the stored state of an existing passkey.
     pub(crate) async fn add_passkey(
         &self,
         holder: &Holder,
@@ -315,7 +315,7 @@ impl<'a> Accounts<'a> {
         state: &[u8],
     ) -> Result<(), Status> {
         let mut attributes = Attributes::default().with(Attribute::Label, truncate(label, 128));
-        // The id is kept so that an authenticator can be told which passkeys it already has.
+        // The id is stored so that registration can list the passkeys that an authenticator may already have.
         let name = BASE64URL_NOPAD.encode(raw_id);
         if name.len() <= MAX_NAME_BYTES {
             attributes.set(Attribute::ExternalId, name);
@@ -336,8 +336,8 @@ impl<'a> Accounts<'a> {
         self.change(Some(&self.principal(holder)?), request, &make).await.map(drop)
     }
 
-    /// Accepts an invitation under this user name. `password` is a hash, or empty if the person creates a passkey
-    /// instead. A retry with the same secret yields the same person.
+    /// Accepts an invitation under this user name. `password` is a hash, or empty if the user creates a passkey
+    /// instead. A retry with the same secret yields the same user.
     pub async fn accept(
         &self,
         invitation: &Secret,
@@ -357,20 +357,21 @@ impl<'a> Accounts<'a> {
         Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?)
     }
 
-    /// The id of whoever comes by an invitation: one of this router's office, unless an earlier try has given another.
+    /// Returns the id for an invited user. The id belongs to this router's office, unless an earlier attempt has
+    /// already assigned another.
     async fn invited(&self, invitation: CredentialId) -> Result<PersonId, Status> {
         let drawn = PersonId::derive(PersonId::SYSTEM, RequestId::from_bytes(*invitation.as_bytes()));
         let births = self.upstream.births();
         if births.is_empty() {
             return Ok(drawn);
         }
-        // An invitation for another password names somebody who was there before, by an id that no try has drawn.
+        // A password reset invitation resolves to an existing user, whose id was not derived by any earlier attempt.
         let earlier = self.known(OWN_ISSUER, &invitation.to_string()).await?.map(|holder| holder.person);
         let earlier = earlier.filter(|person| births.may_give(drawn, *person));
         Ok(earlier.unwrap_or_else(|| births.person(self.upstream.site(), drawn)))
     }
 
-    /// Has a command about accounts committed.
+    /// Commits an account command.
     pub async fn change(
         &self,
         who: Option<&Principal>,
@@ -380,7 +381,7 @@ impl<'a> Accounts<'a> {
         self.change_meta(who, request, action.kind(), action.content()).await
     }
 
-    /// Commits any command that people may send to meta, given by its kind and content.
+    /// Commits any command that users may send to `meta`, given by its kind and content.
     pub async fn change_meta(
         &self,
         who: Option<&Principal>,
@@ -396,7 +397,8 @@ impl<'a> Accounts<'a> {
         }
     }
 
-    /// A holder as the caller. `meta`'s rows lack what the office has revoked while it is alone.
+    /// Returns the holder as a principal. It applies the revocations that the office made while isolated, which
+    /// `meta`'s rows lack.
     fn principal(&self, holder: &Holder) -> Result<Principal, Status> {
         match self.upstream.directory().office_epoch(holder.person) {
             LOCKED_OUT => Err(status::from_refusal(Refusal::PersonInactive)),
@@ -413,8 +415,8 @@ impl<'a> Accounts<'a> {
     }
 }
 
-/// The credential with this id, and its holder. With `confirmed` the read is confirmed by a quorum of meta; otherwise a
-/// replica may answer from slightly stale state.
+/// Returns the credential with this id, and its holder. With `confirmed`, a quorum of `meta` confirms the read.
+/// Otherwise a replica may serve slightly stale state.
 pub async fn credential(
     upstream: &Upstream,
     id: CredentialId,
@@ -426,7 +428,7 @@ pub async fn credential(
 
 async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> Result<Option<HeldCredential>, Status> {
     let mut found = None;
-    // The office is asked first, as it lets go of a session only once meta has it.
+    // Query the office's shard first, since it drops a session only after `meta` has stored it.
     for target in upstream.directory().deferring().into_iter().chain([Target::Meta]) {
         let Outcome::Credentials(page) = upstream.call(None, target, Call::ReadCredentials(wanted.clone())).await?
         else {

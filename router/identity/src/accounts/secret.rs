@@ -7,11 +7,11 @@ use hansard_domain::CredentialId;
 use hansard_domain::meta::accounts::id_of_hash;
 use hansard_runtime::Entropy;
 
-/// The prefix of every secret, which makes a leaked one recognizable.
+/// The prefix of every secret, which makes a leaked secret recognisable.
 const PREFIX: &str = "hansard_";
-/// Bytes of a page token's signature.
+/// The size of a page token's signature.
 const SIGNATURE_BYTES: usize = 64;
-/// Bytes of what it signs: a credential's id, and when the token ends.
+/// The size of a page token's signed part: the credential's id and the token's expiry.
 const SIGNED_BYTES: usize = 16 + 8;
 
 /// A bearer secret. `Debug` hides it; only [`Secret::text`] reveals it.
@@ -25,14 +25,14 @@ impl std::fmt::Debug for Secret {
 }
 
 impl Secret {
-    /// A new one.
+    /// Generates a random secret.
     pub fn draw(entropy: &dyn Entropy) -> Self {
         let mut bytes = [0; 32];
         entropy.fill(&mut bytes);
         Self(bytes)
     }
 
-    /// Reads what [`Secret::text`] wrote.
+    /// Parses the output of [`Secret::text`].
     pub fn read(text: &str) -> Option<Self> {
         decode(text)?.try_into().ok().map(Self)
     }
@@ -42,12 +42,12 @@ impl Secret {
         encode(&self.0)
     }
 
-    /// What the server keeps.
+    /// Returns the hash that the server stores.
     pub fn hash(&self) -> [u8; 32] {
         sha256(&[&self.0])
     }
 
-    /// The credential that it is of.
+    /// Returns the id of this secret's credential.
     pub fn id(&self) -> CredentialId {
         id_of_hash(&self.hash())
     }
@@ -58,7 +58,7 @@ impl Secret {
         key.public_key().as_ref().try_into().expect("Ed25519 keys have 32 bytes")
     }
 
-    /// Signs a token that a page uses instead of the secret until `expires_s` (seconds since 1970). Issuing it needs no
+    /// Signs a token that a web page uses instead of the secret until `expires_s` (Unix seconds). Issuing it needs no
     /// write.
     pub fn page_token(&self, expires_s: i64) -> String {
         let mut token = self.id().as_bytes().to_vec();
@@ -81,22 +81,22 @@ pub struct PageToken {
 }
 
 impl PageToken {
-    /// Reads what [`Secret::page_token`] wrote.
+    /// Parses the output of [`Secret::page_token`].
     pub fn read(text: &str) -> Option<Self> {
         decode(text)?.try_into().ok().map(|bytes| Self { bytes })
     }
 
-    /// The credential that it was derived from.
+    /// Returns the id of the credential from which the token was derived.
     pub fn id(&self) -> CredentialId {
-        CredentialId::from_bytes(*self.bytes.first_chunk().expect("it begins with an id"))
+        CredentialId::from_bytes(*self.bytes.first_chunk().expect("a token begins with an id"))
     }
 
-    /// When it ends, seconds since 1970.
+    /// Returns the token's expiry, in Unix seconds.
     pub fn expires_s(&self) -> i64 {
         i64::from_be_bytes(self.bytes[16..SIGNED_BYTES].try_into().expect("8 bytes"))
     }
 
-    /// Whether the credential's holder made it.
+    /// Returns whether the token's signature matches the credential's page key.
     pub(crate) fn is_signed_by(&self, page_key: &[u8]) -> bool {
         let (signed, signature) = self.bytes.split_at(SIGNED_BYTES);
         UnparsedPublicKey::new(&ED25519, page_key).verify(signed, signature).is_ok()
@@ -111,7 +111,7 @@ fn decode(text: &str) -> Option<Vec<u8>> {
     BASE64URL_NOPAD.decode(text.strip_prefix(PREFIX)?.as_bytes()).ok()
 }
 
-/// SHA-256 of the parts, one after the other.
+/// Returns the SHA-256 hash of the concatenated parts.
 pub fn sha256(parts: &[&[u8]]) -> [u8; 32] {
     let mut hash = Context::new(&SHA256);
     parts.iter().for_each(|part| hash.update(part));
@@ -122,10 +122,10 @@ pub fn sha256(parts: &[&[u8]]) -> [u8; 32] {
 mod tests {
     use super::*;
 
-    // Promise secrets-stay-secret: A page's token can be made by its browser's session alone, and no secret or password
-    // is in the record.
+    // Promise secrets-stay-secret: Only a browser's session can create its page token, and the audit log contains no
+    // secret or password.
     #[test]
-    fn a_pages_token_is_its_sessions_and_nobody_else_can_make_one() {
+    fn page_token_verifies_only_with_its_session_key() {
         let (own, other) = (Secret([1; 32]), Secret([2; 32]));
         assert_eq!(Secret::read(&own.text()), Some(own.clone()));
         let text = own.page_token(1_800_000_000);
