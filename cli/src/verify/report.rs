@@ -1,4 +1,4 @@
-//! The findings of a check, and how they are printed.
+//! The result of a verification, and its output.
 
 use std::collections::BTreeSet;
 
@@ -8,48 +8,46 @@ use serde_json::json;
 use crate::exit::{Exit, Failure};
 use crate::output::{Output, print, render};
 
-/// Findings beyond this are only counted: where one entry is wrong, a million may be.
+/// The maximum number of findings printed. The rest are only counted, since one fault can cause millions.
 const SHOWN: usize = 20;
 
 pub(super) const STRICT_FAILURE: &str = "failed strict verification. Not checked";
 pub(super) const UNVERIFIED_KEYS: &str = "whether the signing keys belong to the cluster (use --known)";
 
-/// What a check has counted, proved, found wrong, and left unchecked.
+/// The counts, proofs, findings and unchecked items of a verification.
 #[derive(Debug, Default)]
 pub(super) struct Report {
-    /// Entries whose hashes were computed.
+    /// The number of entries whose hashes were computed.
     pub(super) entries: u64,
-    /// Records.
     pub(super) records: usize,
-    /// Rooms.
     pub(super) rooms: usize,
-    /// Describes the selection of a partial export; none if it has everything.
+    /// Describes the selection of a partial export. `None` for a full export.
     pub(super) choice: Option<String>,
-    /// The time of the newest entry, microseconds UTC.
+    /// The time of the newest entry, in microseconds UTC.
     pub(super) until_us: Option<i64>,
-    /// What is wrong: where, what, and what to do.
+    /// The verification errors. Each gives the location, the problem and the remedy.
     pub(super) wrong: Vec<String>,
-    /// What could not be checked, and why.
+    /// The items that could not be checked, each with the reason.
     pub(super) unchecked: Vec<String>,
-    /// Entries of which passages are kept back, and on what grounds.
+    /// The entries that have masked passages, each with the reasons.
     pub(super) blackened: Vec<String>,
-    /// How each record was signed: whose, how many entries, and the root over them.
+    /// Each shard's signed checkpoint: its origin, size and root hash.
     pub(super) checkpoints: Vec<String>,
-    /// Keys that have signed it.
+    /// The keys that signed the checkpoints.
     pub(super) keys: BTreeSet<String>,
-    /// Lines about what was verified, such as signatures and restores.
+    /// Informational lines about verified facts, such as signatures and restores.
     pub(super) signed: Vec<String>,
-    /// What failovers may have lost.
+    /// Descriptions of the changes that forced failovers may have lost.
     pub(super) losses: BTreeSet<String>,
-    /// Keys that have signed it, if the user named no keys to compare them with.
+    /// The keys that signed the checkpoints, if the user supplied no trusted keys to compare them with.
     pub(super) unnamed_keys: BTreeSet<String>,
 }
 
 impl Report {
-    /// Prints the report about the path `what`.
+    /// Prints the report about `path`.
     ///
     /// # Errors
-    /// Something is wrong, or `strict` is set and something could not be checked.
+    /// Fails if there is a finding, or if `strict` is set and something could not be checked.
     pub(super) fn show(&self, what: &str, output: Output, strict: bool) -> Result<Exit> {
         let failure = self.failure(strict);
         let summary = format!("{what} {}", failure.clone().unwrap_or_else(|| self.verdict()));
@@ -87,7 +85,7 @@ impl Report {
         Ok(())
     }
 
-    /// Everything that could not be checked, including masked texts and signing keys.
+    /// Lists everything that could not be checked, including masked texts and signing keys.
     fn all_unchecked(&self) -> Vec<String> {
         let mut all = self.unchecked.clone();
         if !self.blackened.is_empty() {
@@ -99,7 +97,7 @@ impl Report {
         all
     }
 
-    /// Why verification fails, if it does.
+    /// Returns the reason why verification fails, or `None` if it passes.
     pub(super) fn failure(&self, strict: bool) -> Option<String> {
         if self.wrong.is_empty() {
             let unchecked = self.all_unchecked().join("; ");
@@ -112,7 +110,7 @@ impl Report {
         Some(format!("failed verification:\n  {findings}"))
     }
 
-    /// What is proved of texts with blackened passages, and of which.
+    /// Returns report lines that list the masked entries, and explain how much of them is proved.
     pub(super) fn kept_back(&self) -> Vec<String> {
         if self.blackened.is_empty() {
             return Vec::new();
@@ -124,7 +122,7 @@ impl Report {
         [what.to_owned()].into_iter().chain(entries).collect()
     }
 
-    /// The closing sentence of a check without findings: what was verified, and up to when.
+    /// Returns the summary of a verification without findings: what was verified, and up to when.
     pub(super) fn verdict(&self) -> String {
         let Self { entries, records, rooms, choice, until_us, blackened, .. } = self;
         let until = until_us.map_or_else(String::new, |until_us| format!(", up to {}", render::utc_time(until_us)));

@@ -1,4 +1,4 @@
-//! Reads the entry that marks a restore: it says which record this one continues, and from which size.
+//! Reads the entry that marks a restore. It states which audit log was continued, and from which size.
 
 use chrono::DateTime;
 use hansard_domain::meta::MetaAction;
@@ -9,7 +9,7 @@ use hansard_evidence::{Checkpoint, node_name};
 use super::trusted::TrustedState;
 use crate::output::render;
 
-/// What an entry says of a restore, if it is one of a record that goes on.
+/// Returns the restore statement of a `Restored` entry, or `None` for any other or a malformed entry.
 pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
     if header.kind != Kind::Restored {
         return None;
@@ -35,7 +35,8 @@ pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     )
 }
 
-/// Says what the failover that this entry records may have lost. Each shard and each room has such an entry.
+/// Describes the changes that may have been lost in the forced failover that this entry records. Each shard and each
+/// room has such an entry.
 pub(super) fn loss(header: &Header, body: &Body) -> Option<String> {
     let (Kind::Restored | Kind::RoomRestored, Body::Kept { content, .. }) = (header.kind, body) else { return None };
     let (office, since_us) = match statement(header, &content.open()) {
@@ -48,8 +49,8 @@ pub(super) fn loss(header: &Header, body: &Body) -> Option<String> {
     Some(render::may_be_lost(&office, &render::utc_time(since_us), &render::utc_time(header.time_us)))
 }
 
-/// The restore or rescue that ended the branch of the record which a trusted checkpoint is of, if one did. After a
-/// rescue the cluster is the same, and the branch is that of the voters who were lost.
+/// Finds the restore or forced failover that ended the history to which a trusted checkpoint belongs. A failover keeps
+/// the cluster id, so it matches only if one of the lost voters signed the checkpoint.
 pub(super) fn ending<'a>(
     statements: &'a [Statement],
     before: &Checkpoint,
@@ -60,7 +61,7 @@ pub(super) fn ending<'a>(
     ours.find(|statement| statement.lost_voters().is_none_or(|lost| lost.iter().any(signed)))
 }
 
-/// What a restore or a rescue has lost of an earlier checkpoint, if anything.
+/// Describes how many entries of an earlier checkpoint a restore or forced failover lost, if any.
 pub(super) fn lost(statement: &Statement, before: &Checkpoint) -> Option<String> {
     let lost = before.size.checked_sub(statement.size).filter(|lost| *lost > 0)?;
     let by = if statement.lost_voters().is_some() { "failover" } else { "restore" };

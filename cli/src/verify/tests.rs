@@ -1,4 +1,4 @@
-//! Tests with exports that were tampered with, in every possible way.
+//! Tests that verification detects tampered exports.
 
 mod key_change;
 mod profiles;
@@ -46,7 +46,7 @@ fn signer(cluster: ClusterId, node: u8) -> Signer {
 
 type Records = [(ShardId, Vec<RecordEntry>); 2];
 
-/// The records of a cluster of three nodes.
+/// Builds the audit logs of a three-node cluster.
 fn records(cluster: ClusterId, texts: &[&str]) -> Records {
     let node = |id| NodeInfo { id, name: format!("node{id}"), address: "h:1".into(), ..NodeInfo::default() };
     let voters = vec![1, 2, 3];
@@ -68,7 +68,7 @@ fn key(cluster: ClusterId, id: u8) -> MetaAction {
     MetaAction::SetNodeKey { node: id.into(), key: signer(cluster, id).verifier().key, signature: None }
 }
 
-/// An export as a cluster of three nodes gives it, whose first two have signed.
+/// Writes an export of a three-node cluster, signed by the first two nodes.
 fn export(folder: &Path, cluster: ClusterId, texts: &[&str]) {
     write(folder, cluster, &records(cluster, texts), &[1, 2]);
 }
@@ -105,7 +105,7 @@ fn checked(folder: &Path, known: &TrustedState) -> Report {
     exports::check(folder, known, None).unwrap()
 }
 
-/// What is found to be wrong.
+/// Verifies an export, and returns its findings as text.
 fn wrong(folder: &Path, known: &TrustedState) -> String {
     checked(folder, known).wrong.join("\n")
 }
@@ -118,9 +118,9 @@ fn edit(folder: &Path, change: impl FnOnce(Vec<String>) -> Vec<String>) {
     fs::write(path, change(lines).concat()).unwrap();
 }
 
-// Promise tampering-is-found: Whatever was done to an export is found where it was done.
+// Promise tampering-is-found: Any tampering with an export is reported with its location.
 #[test]
-fn each_way_to_tamper_with_an_export_is_found_where_it_was_done() {
+fn tampering_is_reported_with_its_location() {
     let none = TrustedState::default();
     let tampered = |change: &dyn Fn(Vec<String>) -> Vec<String>| {
         let folder = tempfile::tempdir().unwrap();
@@ -148,7 +148,7 @@ fn each_way_to_tamper_with_an_export_is_found_where_it_was_done() {
 }
 
 #[test]
-fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
+fn unhashed_or_unsigned_content_is_detected() {
     let folder = tempfile::tempdir().unwrap();
     let [_, (_, said)] = records(CLUSTER, &TEXTS);
     let commitment = data_encoding::HEXLOWER.encode(&said[2].body.commitment().0);
@@ -165,7 +165,7 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
         assert!(found.contains("line 3"), "{with}: {found}");
     }
 
-    // The cluster's own record, with a whole one beside it.
+    // A modified `meta` file is detected, even with an intact copy in `proof/`.
     export(folder.path(), CLUSTER, &TEXTS);
     let meta = file_of(folder.path(), ShardId::META);
     let lines = fs::read_to_string(&meta).unwrap();
@@ -174,7 +174,7 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
     assert!(wrong(folder.path(), &TrustedState::default()).contains("line 4"));
     fs::write(&meta, lines).unwrap();
 
-    // A record without its checkpoint, and one that is not there at all.
+    // A shard without a checkpoint, and a missing shard.
     let complete = |ends: &[(ShardId, u64)]| {
         let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
         let ends = BTreeMap::from_iter(ends.iter().copied());
@@ -191,36 +191,36 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
 
 // Promise tampering-is-found.
 #[test]
-fn an_export_whose_end_is_gone_is_not_what_was_signed() {
+fn truncated_export_does_not_match_checkpoint() {
     let folder = tempfile::tempdir().unwrap();
     export(folder.path(), CLUSTER, &TEXTS);
     edit(folder.path(), |lines| lines[..3].to_vec());
-    // The manifest was made anew, too, and says that there are no more.
+    // The forger also regenerates the manifest, so that it matches the shortened file.
     let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
     complete(begun, folder.path(), &[(ShardId::META, 4), (SHARD, 3)]);
     let found = wrong(folder.path(), &TrustedState::default());
     assert!(found.contains("entries were removed from the end"), "{found}");
 }
 
-// Promise tampering-is-found: A history that was written anew, hashes and signatures included, is found out by whoever
-// keeps an earlier checkpoint.
+// Promise tampering-is-found: An earlier checkpoint exposes a rewritten history, even if its hashes and signatures were
+// regenerated.
 #[test]
-fn a_history_that_was_written_anew_and_signed_is_found_out_by_an_earlier_checkpoint() {
+fn earlier_checkpoint_exposes_rewritten_history() {
     let (before, now, other) =
         (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     export(before.path(), CLUSTER, &TEXTS[..3]);
     export(now.path(), CLUSTER, &TEXTS);
     let known = trusted::read(&[before.path().to_owned()]).unwrap();
-    assert_eq!(wrong(now.path(), &known), "", "it only went on");
+    assert_eq!(wrong(now.path(), &known), "", "the later export only appends entries");
     export(other.path(), CLUSTER, &["one", "never said", "three", "four"]);
-    assert_eq!(wrong(other.path(), &TrustedState::default()), "", "all of its hashes are right");
+    assert_eq!(wrong(other.path(), &TrustedState::default()), "", "the forged export is self-consistent");
     let found = wrong(other.path(), &known);
     assert!(found.contains("entries 0 to 2") && found.contains("was rewritten"), "{found}");
 }
 
 // Promise tampering-is-found.
 #[test]
-fn strangers_keys_and_strangers_checkpoints_are_named() {
+fn foreign_keys_and_checkpoints_are_reported() {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     export(ours.path(), CLUSTER, &TEXTS);
     let stranger = ClusterId::from_bytes([9; 16]);
@@ -240,7 +240,7 @@ fn strangers_keys_and_strangers_checkpoints_are_named() {
     );
 }
 
-/// The records of a cluster that was restored from the first `kept` texts of another one.
+/// Builds the audit logs of a cluster that was restored from the first `kept` texts of another cluster.
 fn restored(cluster: ClusterId, texts: &[&str], kept: usize) -> Records {
     let [(_, mut meta), (_, mut said)] = records(CLUSTER, texts);
     said.truncate(kept);
@@ -271,10 +271,10 @@ fn restored(cluster: ClusterId, texts: &[&str], kept: usize) -> Records {
     [(ShardId::META, meta), (SHARD, said)]
 }
 
-// Promise tampering-is-found: A restored record is accepted as far as it goes on from what was signed before, and what
-// is gone is said.
+// Promise tampering-is-found: A restored audit log is accepted if it continues the signed history, and lost entries are
+// reported.
 #[test]
-fn a_restored_record_goes_on_from_what_was_known_and_says_what_is_gone() {
+fn restored_log_verifies_and_reports_lost_entries() {
     let (now, after) = (tempfile::tempdir().unwrap(), ClusterId::from_bytes([9; 16]));
     write(now.path(), after, &restored(after, &TEXTS, 3), &[7]);
     let report = |texts: &[&str]| {
@@ -292,7 +292,7 @@ fn a_restored_record_goes_on_from_what_was_known_and_says_what_is_gone() {
     assert!(another.wrong.concat().contains("was rewritten"), "{:?}", another.wrong);
 }
 
-/// What an export's checkpoints say, without its keys.
+/// Reads an export's checkpoints as trusted state, without its keys.
 fn checkpoints(folder: &Path) -> TrustedState {
     let mut known = TrustedState::default();
     for shard in [ShardId::META, SHARD] {
@@ -301,9 +301,9 @@ fn checkpoints(folder: &Path) -> TrustedState {
     known
 }
 
-// Promise tampering-is-found: A rescue excuses only the checkpoints that a lost voter has signed.
+// Promise tampering-is-found: A forced failover excuses only the checkpoints that a lost voter signed.
 #[test]
-fn a_rescue_says_what_it_gave_up_and_hides_nothing_that_came_after_it() {
+fn failover_reports_loss_but_does_not_excuse_later_rewrites() {
     let rescued = |folder: &Path, text: &str| {
         let [(_, mut meta), (_, mut said)] = records(CLUSTER, &TEXTS[..2]);
         let heir = Heir { node: 3, last: (1, 9), term: 7, lost: vec![1, 2] };

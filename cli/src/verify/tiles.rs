@@ -1,4 +1,4 @@
-//! Verifies a witness's folder, which has each record's tiles and entry bundles in C2SP's tlog-tiles layout.
+//! Verifies a witness directory, which has each shard's tiles and entry bundles in the C2SP tlog-tiles layout.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,12 +11,12 @@ use hansard_evidence::{Checkpoint, Note, Tile, Verifier};
 use super::report::Report;
 use super::trusted::{TrustedState, check_cluster_ids};
 
-/// Folders below the one that is named: of clusters, and in them of shards.
+/// How many directory levels below the given path are searched for logs, which are stored by cluster and shard.
 const DEPTH: usize = 3;
-/// What is to be done about a tile that is wrong.
+/// The advice appended to findings about an invalid tile.
 const ADVICE: &str = "run the witness again with a new directory, and compare the two";
 
-/// Checks all logs of a folder; none if there are none.
+/// Verifies all logs in a directory. Returns `None` if it has no logs.
 pub(super) fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
     let mut logs = Vec::new();
     find(path, 0, &mut logs)?;
@@ -46,7 +46,7 @@ fn find(path: &Path, depth: usize, logs: &mut Vec<PathBuf>) -> Result<()> {
     folders.iter().try_for_each(|folder| find(folder, depth + 1, logs))
 }
 
-/// Checks a log; says of which cluster it is.
+/// Verifies one log, and returns its cluster id.
 fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<ClusterId> {
     let read = |name: &str| {
         fs::read_to_string(log.join(name)).with_context(|| format!("cannot read {}", log.join(name).display()))
@@ -116,7 +116,7 @@ fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<Cl
     Ok(origin.cluster)
 }
 
-/// A tile or bundle; a full one has what a partial one had.
+/// Reads a tile or bundle. Falls back to the full tile, which includes the contents of the partial tile.
 pub(super) fn part(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<Option<Vec<u8>>> {
     for tile in [tile, Tile { width: 256, ..tile }] {
         let file = log.join(path(&tile));
@@ -127,7 +127,7 @@ pub(super) fn part(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<
     Ok(None)
 }
 
-/// The first leaf that is not the hash of its entry.
+/// Returns the position of the first leaf that is not the hash of its entry.
 fn differs(leaves: &[Hash], bundle: &[u8]) -> Option<u64> {
     let mut rest = bundle;
     for (leaf, at) in leaves.iter().zip(0..) {

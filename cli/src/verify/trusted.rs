@@ -1,4 +1,4 @@
-//! Reads what the user trusts from elsewhere, named by `--known`: earlier checkpoints, keys, and copies of records.
+//! Reads the trusted sources given with `--known`: earlier checkpoints, keys, and copies of audit logs.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,12 +15,13 @@ use super::report::Report;
 use super::watch::Newest;
 use crate::exit::Failure;
 
-/// Folders below the one that is named.
+/// How many directory levels below the given path are searched.
 const DEPTH: usize = 6;
-/// Bytes of a file that is read as a whole; a room's history can be longer.
+/// The maximum size of a file that is read into memory at once. Larger files, such as a room's history, are read by
+/// line.
 const MOST: u64 = 64 << 20;
 
-/// What of a message can be read here: of a line of `hansard history --output json`, or of an export.
+/// The text fields of a line from `hansard history --output json` or from an export.
 #[derive(Deserialize)]
 struct Message {
     #[serde(default)]
@@ -29,23 +30,22 @@ struct Message {
     content: BTreeMap<String, String>,
 }
 
-/// Everything that the `--known` paths hold, merged.
+/// The merged contents of all `--known` paths.
 #[derive(Default)]
 pub(super) struct TrustedState {
-    /// The newest checkpoint of each record, and keys.
+    /// The newest checkpoint of each audit log, and the trusted keys.
     pub(super) history: History,
-    /// All checkpoints.
     checkpoints: Vec<Checkpoint>,
-    /// The names of the nodes whose signatures stand under them.
+    /// Pairs of a checkpoint and the name of a node that signed it.
     signers: Vec<(Checkpoint, String)>,
-    /// Records of which each entry is known.
+    /// The audit logs of which every entry is known.
     pub(super) copies: Vec<RecordCopy>,
-    /// For each record, the newest entry other than housekeeping that `hansard audit watch` has seen.
+    /// For each audit log, the newest non-housekeeping entry that `hansard audit watch` has seen.
     pub(super) watched: BTreeMap<Origin, Newest>,
 }
 
 impl TrustedState {
-    /// What is known of a shard, of whatever cluster; the longest first.
+    /// Returns a shard's trusted checkpoints from any cluster, longest first.
     pub(super) fn of_shard(&self, shard: ShardId) -> Vec<Checkpoint> {
         let mut known: Vec<_> = self.checkpoints.iter().copied().filter(|known| known.origin.shard == shard).collect();
         known.sort_by_key(|known| std::cmp::Reverse(known.size));
@@ -53,7 +53,7 @@ impl TrustedState {
         known
     }
 
-    /// Whether a checkpoint came with the signature of the node of this name.
+    /// Whether a checkpoint came with a signature by the node called `name`.
     pub(super) fn is_signed_by(&self, checkpoint: &Checkpoint, name: &str) -> bool {
         self.signers.iter().any(|(signed, by)| signed == checkpoint && by == name)
     }
@@ -66,10 +66,10 @@ impl TrustedState {
         self.watched.extend(other.watched);
     }
 
-    /// Takes over what a text says.
+    /// Adds the checkpoint or the keys in `text`.
     pub(super) fn learn(&mut self, text: &str) -> Result<()> {
         learn(text, &mut self.history)?;
-        // Keys have no checkpoint.
+        // The text may be a list of keys instead of a checkpoint.
         if let Ok(note) = Note::parse(&format!("{}\n", text.trim_end()))
             && let Ok(checkpoint) = Checkpoint::parse(&note.text)
         {
@@ -80,8 +80,8 @@ impl TrustedState {
     }
 }
 
-/// Reports it if all trusted checkpoints are of other clusters: they prove nothing here, though the user thinks so.
-/// `clusters` has this cluster and those that it was restored from.
+/// Reports a finding if all trusted checkpoints belong to other clusters, since the user would wrongly assume that they
+/// prove something. `clusters` lists this cluster and the clusters it was restored from.
 pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clusters: &[ClusterId]) {
     let mut others = known.history.checkpoints().map(|known| known.origin.cluster);
     let first = others.next();
@@ -96,8 +96,8 @@ pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clust
     }
 }
 
-/// Reads all that these files and folders hold: what `hansard audit watch` keeps, checkpoints of witnesses and exports, lists of keys, and
-/// what a witness has posted in another cluster's room.
+/// Reads trusted state from files and directories: state files of `hansard audit watch`, checkpoints of witnesses and
+/// exports, key lists, and the messages that a witness posted in another cluster's room.
 pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
     let mut known = TrustedState::default();
     for path in paths {
@@ -117,7 +117,7 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
     Ok(known)
 }
 
-/// Takes over what a text says: a checkpoint, or keys, a line each.
+/// Adds the contents of `text` to `known`: either a checkpoint, or one key per line.
 pub(crate) fn learn(text: &str, known: &mut History) -> Result<()> {
     if text.contains("\n\n\u{2014} ") {
         // A checkpoint that was posted as a message may have lost its last newline.
@@ -141,7 +141,7 @@ fn folder(path: &Path, depth: usize, known: &mut TrustedState) -> Result<()> {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if path.is_dir() {
-            // Tiles are many, and say nothing here.
+            // Tile directories are large, and contain no checkpoints or keys.
             if depth < DEPTH && name != "tile" {
                 folder(&path, depth + 1, known)?;
             }
@@ -177,7 +177,7 @@ fn file(path: &Path, known: &mut TrustedState) -> Result<()> {
     for line in BufReader::new(fs::File::open(path).with_context(reading)?).lines() {
         let Ok(Message { text, content }) = serde_json::from_str(&line.with_context(wrong)?) else { continue };
         for text in [Some(&text), content.get("text")].into_iter().flatten() {
-            // Whatever else was said there is no concern of this.
+            // Ignore messages that are neither checkpoints nor keys.
             let _ = known.learn(text);
         }
     }

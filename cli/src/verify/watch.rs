@@ -1,5 +1,5 @@
-//! `hansard audit watch`: computes the hashes of a running cluster's records, and compares them with what its nodes
-//! sign.
+//! `hansard audit watch`: hashes the audit logs of a running cluster, and compares them with the checkpoints that its
+//! nodes sign.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
@@ -28,13 +28,13 @@ use crate::export::proofs;
 use crate::output::{print, render};
 use crate::settings::worker::WorkerArgs;
 
-/// Between two comparisons with what the nodes have signed.
+/// The interval between comparisons with the signed checkpoints.
 const ROUND: Duration = Duration::from_secs(5);
 
-/// How often a shard is polled whose checkpoint is not sufficient yet: nodes sign new entries within a second.
+/// The polling interval while a shard's checkpoint is not sufficient yet. Nodes sign new entries within a second.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// `audit watch`
+/// The arguments of `hansard audit watch`.
 #[derive(Debug, Args)]
 pub(crate) struct WatchArgs {
     /// The state file. Keep it on a machine that the cluster's administrators cannot write to. After a restart,
@@ -59,26 +59,26 @@ pub(super) struct State {
     trees: BTreeMap<String, Tree>,
 }
 
-/// How far a record was read, and the tree over it.
+/// The saved Merkle frontier of the entries read from one shard.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 struct Tree {
     size: u64,
     nodes: Vec<String>,
-    /// Missing in the files of earlier releases.
+    /// The newest non-housekeeping entry. Absent in the files of earlier releases.
     said: Option<Newest>,
 }
 
-/// The newest entry of a record that is not the cluster's own work.
+/// The newest entry of an audit log that is not housekeeping.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Newest {
-    /// How many entries there were with it.
+    /// The size of the audit log, up to and including this entry.
     pub(super) size: u64,
-    /// Its time, microseconds UTC.
+    /// The entry's time, in microseconds UTC.
     pub(super) time_us: i64,
 }
 
 impl State {
-    /// Up to where each record has more than the cluster's own work.
+    /// Returns the newest non-housekeeping entry of each audit log.
     pub(super) fn watched(&self) -> BTreeMap<Origin, Newest> {
         let said = |known: Checkpoint| {
             let tree = self.trees.get(&known.origin.shard.to_string())?;
@@ -88,7 +88,7 @@ impl State {
     }
 }
 
-/// How far a record was read, with what is needed to check its next entries.
+/// The progress of reading one shard, and the state needed to check its next entries.
 #[derive(Default)]
 struct RecordProgress {
     tree: Frontier,
@@ -115,9 +115,9 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     let seen = trees.iter().map(|(shard, tree)| Ok((shard.parse()?, tree.seen()?)));
     let mut seen: BTreeMap<ShardId, RecordProgress> =
         seen.collect::<Result<_>>().with_context(|| format!("{}", args.state.display()))?;
-    // The record of `meta` says which nodes may sign, so it is read from its beginning at each start.
+    // `meta` defines which nodes may sign, so it is read from the beginning on each start.
     seen.remove(&ShardId::META);
-    // What was seen of another cluster is longer or shorter than this one's records: it would wait for entries that never come.
+    // Reject a state file from another cluster. Otherwise the watcher could wait for entries that never arrive.
     if let Some(note) = record.checkpoint(ShardId::META).await? {
         let found = Checkpoint::parse(&Note::parse(&note)?.text)?;
         history.is_of(&found.origin).map_err(|error| Failure::refused(error.to_string()))?;
@@ -126,7 +126,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     let watch = Arc::new(Watch { name: args.name, seen, ledger, history });
     let ends: BTreeMap<ShardId, u64> =
         proofs::ends(&record).await?.into_iter().map(|(shard, end)| (shard, end.size)).collect();
-    // Reading waits for nodes that are out of reach, however long that takes.
+    // Reading retries unreachable nodes indefinitely, so check separately that the leaders respond.
     let reached = async {
         loop {
             sleep(ROUND).await;
@@ -137,7 +137,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
         read = run_to(&record, watch.clone(), &ends) => read.map_err(as_finding)?,
         silent = reached => return silent,
     }
-    // If voters have changed since the ends were taken, only later entries of `meta` name those who sign now.
+    // If the voters changed after `ends` was fetched, only later entries of `meta` name the current signers.
     let read_on = async {
         sleep(ROUND).await;
         hansard_record::run(&record, watch.clone(), Until::Stopped).await
@@ -166,7 +166,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     }
 }
 
-/// What is wrong with the record is a finding; all else is trouble on the way there.
+/// Converts an error about the audit log's content into a finding. Other errors are passed through.
 fn as_finding(error: RecordError) -> anyhow::Error {
     match error {
         RecordError::Work(what) => Failure::refused(what).into(),
@@ -211,21 +211,21 @@ impl Worker for Watch {
     }
 }
 
-/// Compares all trees with what the nodes sign now, and that with what they signed before.
+/// Compares each computed tree with the current checkpoint, and that checkpoint with the previous checkpoint.
 async fn compare(record: &Record, watch: &Watch) -> Result<()> {
     let mut shards: BTreeSet<ShardId> = record.shards().await?.into_iter().collect();
-    // Shards never end, so one that the cluster leaves out of its list is still checked.
+    // Shards are never removed, so a shard that the cluster omits from its list is still checked.
     shards.extend(locked(&watch.ledger).shards());
     try_join_all(shards.into_iter().map(|shard| await_coverage(record, watch, shard))).await.map(drop)
 }
 
-/// Waits until a checkpoint covers all that was seen of a shard's record before the call, and fits to it.
+/// Waits for a checkpoint that covers all entries seen before the call, and is consistent with them.
 async fn await_coverage(record: &Record, watch: &Watch, shard: ShardId) -> Result<()> {
     let seen = locked(&watch.seen).get(&shard).map_or(0, |seen| seen.tree.size());
     poll_checkpoint(shard, record.patience(), async || compare_shard(record, watch, shard, seen).await).await
 }
 
-/// Waits until the leaders of these shards answer, whatever they say.
+/// Waits until the leaders of these shards respond. The content of the responses is ignored.
 async fn await_leaders(record: &Record, shards: impl IntoIterator<Item = ShardId>) -> Result<()> {
     try_join_all(shards.into_iter().map(|shard| await_leader(record, shard))).await.map(drop)
 }
@@ -234,10 +234,10 @@ async fn await_leader(record: &Record, shard: ShardId) -> Result<()> {
     poll_checkpoint(shard, record.patience(), async || Ok(record.checkpoint(shard).await.map(|_| None)?)).await
 }
 
-/// Polls a shard until `look` reports nothing lacking.
+/// Polls a shard until `check` returns `None`, which means that the checkpoint is sufficient.
 ///
 /// # Errors
-/// `look` fails, or the shard has shown no sufficient checkpoint for as long as `patience`.
+/// Fails if `check` fails, or if the shard provides no sufficient checkpoint within `timeout`.
 async fn poll_checkpoint(
     shard: ShardId,
     patience: Duration,
@@ -263,10 +263,11 @@ async fn poll_checkpoint(
     }
 }
 
-/// Compares one tree; what its checkpoint lacks for now, if anything. `seen`: the entries that it must cover.
+/// Compares one shard's tree with its checkpoint, which must cover `seen` entries. Returns the reason if the checkpoint
+/// is not sufficient yet.
 async fn compare_shard(record: &Record, watch: &Watch, shard: ShardId, seen: u64) -> Result<Option<String>> {
     let Some(note) = record.checkpoint(shard).await? else {
-        // An empty record has nothing to be signed.
+        // An empty audit log needs no signature.
         return Ok((seen > 0).then(|| format!("the nodes have not signed its {seen} entries")));
     };
     let signed = Checkpoint::parse(&Note::parse(&note)?.text)?;
@@ -304,7 +305,8 @@ async fn compare_shard(record: &Record, watch: &Watch, shard: ShardId, seen: u64
     }
 }
 
-/// Builds the consistency proof between two sizes from the cluster's hashes. They need no trust: wrong ones fail it.
+/// Builds the consistency proof between two sizes from the cluster's hashes. The hashes need not be trusted, since
+/// wrong hashes make the proof fail.
 pub(crate) async fn consistency_proof(record: &Record, shard: ShardId, old: u64, size: u64) -> Result<Vec<Hash>> {
     let mut proof = Vec::new();
     for range in consistency(old, size) {
@@ -367,7 +369,7 @@ mod tests {
     const SHARD: ShardId = ShardId::from_bytes([7; 16]);
 
     #[tokio::test(start_paused = true)]
-    async fn a_shard_that_stays_silent_is_named_and_one_that_speaks_again_is_not() {
+    async fn checkpoint_polling_retries_and_names_shard_on_failure() {
         let looks = Cell::new(0);
         poll_checkpoint(SHARD, Duration::MAX, async || {
             looks.set(looks.get() + 1);

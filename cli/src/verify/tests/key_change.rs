@@ -1,4 +1,4 @@
-//! An export that starts while node keys change.
+//! Tests of an export that starts while a node's signing key changes.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -68,12 +68,13 @@ impl Cluster for Rotating {
 }
 
 #[tokio::test]
-async fn an_export_waits_for_checkpoints_with_the_new_key() {
+async fn export_waits_for_checkpoints_with_new_key() {
     let found = signed(&Rotating(Cell::new(false)), &BTreeMap::from([(SHARD, BTreeMap::new())])).await.unwrap();
     assert_eq!(found.ends[&SHARD].note, checkpoint(SHARD, new_key()).note);
 }
 
-/// Nodes on which this shard's first checkpoint predates the key change, while the other shard's follows it.
+/// Nodes whose first checkpoint of the given shard predates the key change, while the other shard's checkpoint follows
+/// it.
 struct Lagging(Cell<Option<ShardId>>);
 
 impl Checkpoints for Lagging {
@@ -91,7 +92,7 @@ impl Checkpoints for Lagging {
 }
 
 #[tokio::test]
-async fn the_export_worker_retries_until_all_checkpoints_have_the_new_key() {
+async fn export_worker_retries_until_all_checkpoints_have_new_key() {
     for lagging in [ShardId::META, SHARD] {
         for (shard, end) in ends(&Lagging(Cell::new(Some(lagging)))).await.unwrap() {
             assert_eq!(end.note, Some(checkpoint(shard, new_key()).note), "{lagging}");

@@ -1,4 +1,4 @@
-//! Profile entries of `meta` in exports.
+//! Tests of exported profile entries of `meta`.
 
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
@@ -45,7 +45,7 @@ fn profile_text_is_searchable_verified_and_erasable() {
 
 // Promise erased-is-gone.
 #[test]
-fn a_profile_erasure_explains_missing_content_and_removes_the_name() {
+fn profile_erasure_explains_missing_content_and_removes_name() {
     let folder = tempfile::tempdir().unwrap();
     let mut erasure = entry(ShardId::META, 1, Kind::ProfileErased, Default::default());
     erasure.header.target = Some(0);
@@ -63,7 +63,7 @@ fn a_profile_erasure_explains_missing_content_and_removes_the_name() {
 }
 
 #[test]
-fn an_erased_claim_of_level_1_needs_its_erasure_entry() {
+fn erased_level_1_claim_needs_erasure_entry() {
     let folder = tempfile::tempdir().unwrap();
     let mut claim = erased(entry(SHARD, 0, Kind::Claimed, Default::default()));
     let mut erasure = entry(SHARD, 1, Kind::EntryErased, Default::default());

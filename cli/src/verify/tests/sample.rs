@@ -1,4 +1,4 @@
-//! One small export with every change that a message can undergo, written as the product writes it.
+//! A small sample export with every change that a message can undergo, written as the exporter writes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -26,15 +26,15 @@ use super::{CLUSTER, ROOM, SHARD, entry, key, records, signer};
 pub(super) const ANN: PersonId = PersonId::from_bytes([3; 16]);
 const BOB: PersonId = PersonId::from_bytes([4; 16]);
 pub(super) const OTHER_ROOM: RoomId = RoomId::from_bytes([6; 16]);
-/// Entries of the talk, and those that an earlier export has.
+/// The number of entries in the sample conversation, and in an earlier export of it.
 pub(super) const ALL: usize = 13;
 pub(super) const EARLIER: usize = 8;
-/// When the talk begins; it has an entry a second.
+/// The time of the conversation's first entry. Entries are one second apart.
 const START_US: i64 = 1_790_000_000_000_000;
-/// What the price list says.
+/// The content of the sample attachment.
 pub(super) const PRICES: &[u8] = b"apples;1.42\n";
 
-/// A shard's record as it grows.
+/// Builds a shard's audit log entry by entry.
 #[derive(Default)]
 struct ParsedEntry {
     entries: Vec<RecordEntry>,
@@ -70,7 +70,7 @@ impl ParsedEntry {
     fn becomes(&mut self, room: RoomId, seq: u64, state: ContentState, changed_by: u64) {
         let found =
             self.entries.iter_mut().find(|entry| (entry.header.room, entry.header.seq) == (Some(room), Some(seq)));
-        let entry = found.expect("it was said");
+        let entry = found.expect("the entry exists");
         (entry.state, entry.changed_by) = (state, changed_by);
         if state == ContentState::Erased {
             entry.body = Body::Erased(entry.body.commitment());
@@ -78,7 +78,7 @@ impl ParsedEntry {
     }
 }
 
-/// What Ann and Bob said, of which `price` is one thing; the first so many entries.
+/// Returns the first `count` entries of a conversation between Ann and Bob. `price` is the text of the first message.
 pub(super) fn talk(price: &str, count: usize) -> Vec<RecordEntry> {
     let text = |text: &str| Content { text: Some(text.to_owned()), ..Content::default() };
     let named = |name: &str| Content { name: Some(name.to_owned()), ..Content::default() };
@@ -126,7 +126,7 @@ pub(super) fn talk(price: &str, count: usize) -> Vec<RecordEntry> {
     said.entries
 }
 
-/// The cluster's own record: its nodes, its keys, and two people.
+/// Builds the audit log of `meta`: the nodes, their keys, two users, and the audit events of two exports.
 pub(super) fn of_cluster() -> Vec<RecordEntry> {
     let [(_, mut meta), _] = records(CLUSTER, &[]);
     for (person, name) in [(ANN, "ann"), (BOB, "bob")] {
@@ -144,7 +144,7 @@ pub(super) fn of_cluster() -> Vec<RecordEntry> {
     meta
 }
 
-/// The request by which the cluster noted the export of the first so many entries.
+/// Returns the request id of the audit event that records the export of the first `count` entries.
 pub(super) fn noted_after(count: usize) -> RequestId {
     RequestId::from_bytes([0xa0 + count as u8; 16])
 }
@@ -159,7 +159,7 @@ fn root(leaves: &[Hash]) -> Hash {
     tree.root()
 }
 
-/// Writes an export of these records into a folder, with all formats. `wants`: what was chosen of them.
+/// Writes an export in all formats. In a partial export, `selects` chooses the entries.
 pub(super) fn export(
     folder: &Path,
     chosen: Manifest,
@@ -170,7 +170,7 @@ pub(super) fn export(
     let _ = fs::remove_dir_all(folder);
     fs::create_dir_all(folder.join("proof")).unwrap();
     let (meta, whole) = (of_cluster(), chosen.is_whole());
-    // Of the cluster's own record: who signs, and what was chosen.
+    // The proof of `meta` covers the entries that define signers, and the selected entries.
     let proves = |entry: &RecordEntry| Ledger::is_told_by(entry.header.kind) || wants(entry);
     for (shard, entries) in [(ShardId::META, &meta[..]), (SHARD, of_shard)] {
         let mut text = Vec::new();
@@ -210,7 +210,7 @@ pub(super) fn export(
     finish(folder, chosen, &ends);
 }
 
-/// Writes all that is made of the lines, as whoever knows how it is done would after a change.
+/// Writes all files that are derived from the lines, as the exporter or a skilled forger would.
 pub(super) fn finish(folder: &Path, chosen: Manifest, ends: &BTreeMap<ShardId, u64>) {
     let mut manifest = chosen.counted(folder, ends).unwrap();
     let prices = folder.join("files").join(ROOM.to_string()).join("000000004-1.csv");

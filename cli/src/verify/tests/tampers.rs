@@ -1,5 +1,5 @@
-//! Tries each way to tamper with the sample export. `audit verify` must find it or state the limits of its proof, and
-//! so must the reader in another language, which shares no code.
+//! Tampers with the sample export in various ways. `audit verify` must detect each or state the limits of its proof,
+//! and so must the independent Python verifier.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -11,7 +11,7 @@ use super::*;
 use crate::verify::watch::Newest;
 
 const PRICE: &str = "I can offer 1.42";
-/// Those that the nodes have: two of three sign.
+/// The signers of a genuine export, as `(node, key seed)`: two of the three nodes.
 const OWN: [(u8, u8); 2] = [(1, 1), (2, 2)];
 
 fn everything() -> Manifest {
@@ -31,15 +31,15 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Changes the text of a file.
+/// Rewrites a file's text, and asserts that it changed.
 fn change(path: PathBuf, change: impl Fn(String) -> String) {
     let before = fs::read_to_string(&path).unwrap();
     let after = change(before.clone());
-    assert!(after != before, "{} is changed", path.display());
+    assert!(after != before, "{} must change", path.display());
     fs::write(path, after).unwrap();
 }
 
-/// Changes a line of the room's record; an empty one is left out.
+/// Rewrites the shard's lines that contain `needle`. An empty result deletes the line.
 fn line_of(folder: &Path, has: &str, with: impl Fn(&str) -> String) {
     let changed = |line: &str| if line.contains(has) { with(line) } else { line.to_owned() };
     change(file_of(folder, SHARD), |text| {
@@ -47,7 +47,7 @@ fn line_of(folder: &Path, has: &str, with: impl Fn(&str) -> String) {
     });
 }
 
-/// Makes all that is made of the lines anew, as whoever knows how it is done would.
+/// Regenerates all files that are derived from the lines, as a skilled forger would.
 fn made_anew(folder: &Path) {
     let manifest = Manifest::read(folder).unwrap();
     let ends = manifest.shards.iter().map(|(shard, part)| (shard.parse().unwrap(), part.read_to)).collect();
@@ -60,7 +60,7 @@ fn sums_anew(folder: &Path) {
     manifest.finish(folder, &proved).unwrap();
 }
 
-/// What the reader in another language says of each folder: whether it finds nothing wrong.
+/// Runs the Python verifier, and returns whether each folder passes.
 fn reads(folders: &[PathBuf], known: &[PathBuf]) -> Vec<bool> {
     let reader = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("tests/reader/export.py");
     let mut command = Command::new("python3");
@@ -82,7 +82,7 @@ fn reads(folders: &[PathBuf], known: &[PathBuf]) -> Vec<bool> {
 
 type Tamper = (&'static str, &'static dyn Fn(&Path), &'static str);
 
-/// Without anything that is known from elsewhere.
+/// Modifications that must be detected without `--known`, each with a part of the expected finding.
 const TAMPERS: &[Tamper] = &[
     ("a line is dropped", &|at| line_of(at, "goodbye", |_| String::new()), "removed from the end"),
     (
@@ -126,25 +126,25 @@ const TAMPERS: &[Tamper] = &[
         "manifest.json",
     ),
     (
-        "a key stands twice in a line",
+        "a JSON key is duplicated",
         &|at| {
             line_of(at, PRICE, |line| line.replace("\"content\":{", "\"content\":{\"text\":\"never\","));
         },
         "duplicate field",
     ),
     (
-        "a kind is changed in words",
+        "the name of a kind is changed",
         &|at| line_of(at, PRICE, |line| line.replace("\"kind\":\"message\"", "\"kind\":\"topic\"")),
         "but `kind_number` means",
     ),
     (
-        "the reason of a refusal is changed in words",
+        "the name of a refusal reason is changed",
         &|at| {
             line_of(at, "HELD_FOR_REVIEW", |line| line.replace("HELD_FOR_REVIEW", "RATE_LIMITED"));
         },
         "the recorded refusal is",
     ),
-    ("a room is left out, and it is everything", &|at| line_of(at, &OTHER_ROOM.to_string(), |_| String::new()), ""),
+    ("a room is omitted from a full export", &|at| line_of(at, &OTHER_ROOM.to_string(), |_| String::new()), ""),
     (
         "a text is passed off as erased",
         &|at| {
@@ -154,7 +154,7 @@ const TAMPERS: &[Tamper] = &[
         "no entry records an erasure",
     ),
     (
-        "a text is passed off as blackened",
+        "a text is passed off as masked",
         &|at| {
             hide(at, PRICE, "edited");
             blacken(at, 3, "I never offered");
@@ -199,7 +199,7 @@ const TAMPERS: &[Tamper] = &[
     ("a day is deleted", &|at| fs::remove_dir_all(at.join("rsmf").join(ROOM.to_string())).unwrap(), ".rsmf is missing"),
     ("the proof is removed", &|at| fs::remove_dir_all(at.join("proof")).unwrap(), "checkpoint is missing"),
     (
-        "the proof is removed, and the manifest knows of none",
+        "the proof is removed, also from the manifest",
         &|at| {
             fs::remove_dir_all(at.join("proof")).unwrap();
             let manifest = Manifest::read(at).unwrap();
@@ -226,7 +226,7 @@ fn hide(folder: &Path, text: &str, state: &str) {
     });
 }
 
-/// Has a line without its text say something else, as if the rest was kept back.
+/// Adds forged text to a line that has none, and marks the line as masked.
 fn blacken(folder: &Path, seq: u64, text: &str) {
     let with = format!("{{\"blackened\":[\"privilege\"],\"content\":{{\"text\":\"{text}\"}},");
     line_of(folder, &format!("\"seq\":{seq},"), |line| match line.contains(&ROOM.to_string()) {
@@ -249,7 +249,7 @@ fn page(folder: &Path) -> PathBuf {
 
 // Promise tampering-is-found.
 #[test]
-fn nothing_that_was_done_to_an_export_passes_as_whole() {
+fn tampered_exports_fail_both_verifiers() {
     let folders = tempfile::tempdir().unwrap();
     let whole = folders.path().join("whole");
     sample::export(&whole, everything(), &sample::talk(PRICE, ALL), &OWN, &|_| true);
@@ -260,7 +260,7 @@ fn nothing_that_was_done_to_an_export_passes_as_whole() {
         "{}",
         report.verdict()
     );
-    assert_eq!(report.unnamed_keys.len(), 2, "nobody named the keys");
+    assert_eq!(report.unnamed_keys.len(), 2, "no trusted keys were supplied");
     let mut tampered = vec![whole.clone()];
     for (at, (name, tamper, finds)) in TAMPERS.iter().enumerate() {
         let folder = folders.path().join(format!("tamper{at}"));
@@ -272,12 +272,12 @@ fn nothing_that_was_done_to_an_export_passes_as_whole() {
         tampered.push(folder);
     }
     let read = reads(&tampered, &[]);
-    assert!(read[0], "the genuine one");
+    assert!(read[0], "the genuine export passes");
     for ((name, ..), passes) in TAMPERS.iter().zip(&read[1..]) {
-        assert!(!passes, "the reader passes it: {name}");
+        assert!(!passes, "the Python verifier missed this: {name}");
     }
 
-    // Whoever knows how sums are made makes them anew; what the lines say stays.
+    // A forger can regenerate the checksums, but the files must still match the lines.
     for (name, path) in [("mail", mail(&whole, 10)), ("page", page(&whole))] {
         let folder = folders.path().join(name);
         copy(&whole, &folder);
@@ -291,7 +291,7 @@ fn nothing_that_was_done_to_an_export_passes_as_whole() {
 
 // Promise tampering-is-found.
 #[test]
-fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
+fn trusted_sources_expose_rewritten_and_truncated_histories() {
     let folders = tempfile::tempdir().unwrap();
     let made = |name: &str, price: &str, count: usize, signers: &[(u8, u8)]| {
         let folder = folders.path().join(name);
@@ -320,7 +320,7 @@ fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
     assert!(old_part.contains(&format!("ends after 8 entries: {missing}")), "{old_part}");
     assert_eq!(reads(&all, std::slice::from_ref(&known)), [true, true, false, false, false]);
 
-    // One of before ends before what is known, and is told so. It is wrong if it is to have more.
+    // An older export gets a note that later entries are known. It fails only if `--until` requires them.
     assert_eq!(old, "");
     let later = checked(&earlier, &knowing).unchecked.concat();
     assert!(later.contains("--known has a later state") && later.contains(missing), "{later}");
@@ -329,7 +329,7 @@ fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
     assert_eq!(found(until(EARLIER - 1)), "");
     assert!(found(until(EARLIER)).contains("1 known entries are missing"));
 
-    // Of a watcher's file only numbers and the newest time are known.
+    // A watcher's file provides only entry counts and the time of the newest entry.
     let watched = |folder: &Path| {
         let mut known = checkpoints(&known);
         let time_us = until(ALL - 1).unwrap();
@@ -340,29 +340,29 @@ fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
     let earlier = watched(&earlier);
     assert_eq!((earlier.wrong.len(), earlier.unchecked.len()), (0, 1), "{earlier:?}");
 
-    // Keys that nobody has named.
+    // With trusted keys, no key is reported as unverified.
     let keys = folders.path().join("keys");
     fs::write(&keys, (1..=3).map(|node| format!("{}\n", signer(CLUSTER, node).verifier())).collect::<String>())
         .unwrap();
     let knowing = trusted::read(std::slice::from_ref(&keys)).unwrap();
     assert_eq!((wrong(&known, &knowing), checked(&known, &knowing).unnamed_keys.len()), (String::new(), 0));
 
-    // To whoever knows other keys as the cluster's, all of it was written anew, and signed by strangers.
+    // If the trusted keys differ from the signers' keys, even a self-consistent history is rejected.
     let others = folders.path().join("other-keys");
     let other =
         |node: u8| hansard_evidence::Signer::new(hansard_evidence::node_name(CLUSTER, node.into()), &[node + 100; 32]);
     fs::write(&others, (1..=3).map(|node| format!("{}\n", other(node).verifier())).collect::<String>()).unwrap();
     let found = wrong(&equal, &trusted::read(std::slice::from_ref(&others)).unwrap());
-    assert!(!found.is_empty(), "a history that is sound in itself passes as the cluster's");
+    assert!(!found.is_empty(), "a history signed with untrusted keys was accepted");
     let both = [known.clone(), equal.clone()];
     assert_eq!((reads(&both, &[keys]), reads(&both, &[others])), (vec![true; 2], vec![false; 2]));
 }
 
-// Promise tampering-is-found: Only an export of everything is called whole; of a selection it is said what it does not
-// show.
+// Promise tampering-is-found: Only a full export is reported as complete. For a partial export, the report states the
+// limits of the proof.
 // Promise exports-are-whole.
 #[test]
-fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
+fn trusted_copy_exposes_omissions_in_partial_export() {
     let folders = tempfile::tempdir().unwrap();
     let talk = sample::talk(PRICE, ALL);
     let whole = folders.path().join("whole");
@@ -392,7 +392,7 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     assert_eq!(found, "");
     assert_eq!(reads(&[one, two, three, four], &[]), [true; 4]);
 
-    // Of what is blackened it says what is proved, and what is not.
+    // For masked entries, the report states which parts are proved.
     let folder = folders.path().join("blackened");
     sample::export(&folder, collection(), &talk, &OWN, &of_price);
     hide(&folder, PRICE, "edited");
@@ -409,7 +409,7 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
         "{page}"
     );
 
-    // Its line does not say either that the message was edited.
+    // A collection omits an edit, and the message's line does not mention the edit either.
     let mut unedited = talk.clone();
     (unedited[2].state, unedited[2].changed_by) = (ContentState::Shown, 0);
     let folder = folders.path().join("unedited");
