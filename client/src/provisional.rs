@@ -12,52 +12,53 @@ use tokio::sync::{broadcast, watch};
 
 use crate::{Client, ClientError, Receipt, change::Change};
 
-/// How much memory the kept changes may take, in bytes.
+/// The maximum memory for kept changes, in bytes.
 const MAX_BYTES: usize = 64 << 20;
-/// The most seqs in one `CheckCommits`.
+/// The maximum number of seqs in one `CheckCommits` call.
 const PAGE: usize = 1_000;
-/// Rooms that are checked at once. The other calls of the session stay free for the program.
+/// The number of rooms that are checked concurrently. The session's other call slots stay free for the program.
 const ROOMS_AT_ONCE: usize = 8;
-/// The first and the longest pause between two checks.
+/// The initial and the maximum pause between two checks.
 const PAUSE: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(8));
-/// How many settlements wait for a slow listener before the oldest are dropped.
+/// The number of settlements buffered for a slow receiver before the oldest are dropped.
 const SETTLEMENTS: usize = 1_024;
 
-/// What became of a change whose ack was provisional.
+/// The outcome of a change whose ack was provisional.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Settlement {
     /// The change's request id.
     pub request_id: String,
-    /// Its room.
+    /// The room's id.
     pub room: String,
     /// The seq in its provisional ack.
     pub seq: u64,
-    /// What became of it.
+    /// The outcome.
     pub outcome: Settled,
 }
 
-/// See [`Settlement`].
+/// The possible outcomes in a [`Settlement`].
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum Settled {
-    /// It has an off-site copy now.
+    /// The change has reached an off-site replica.
     Final,
-    /// A failover lost it, and the client has sent it again. If this ack is provisional, another settlement follows.
+    /// A failover lost the change, and the client has resent it. If the new ack is provisional, another settlement
+    /// follows.
     Resent(Commit),
     /// This client deleted the message, so it no longer keeps the text.
     Deleted,
-    /// A failover lost it, and the cluster refused to take it again.
+    /// A failover lost the change, and the cluster refused it when it was resent.
     Refused(ClientError),
-    /// The client keeps 64 MiB of changes already, and will not send this one again.
+    /// The client already keeps 64 MiB of changes, so it cannot resend this change if it is lost.
     NotKept,
 }
 
-/// The changes of one client.
+/// A client's unsettled changes.
 pub(crate) struct Provisional {
     state: Mutex<State>,
     is_empty: watch::Sender<bool>,
-    /// Created by the first listener, because a load test holds very many clients.
+    /// Created only for the first subscriber, because a load test holds very many clients.
     settlements: std::sync::OnceLock<broadcast::Sender<Settlement>>,
 }
 
@@ -65,13 +66,13 @@ pub(crate) struct Provisional {
 struct State {
     rooms: BTreeMap<String, Room>,
     bytes: usize,
-    /// A change was not kept since the state was last empty.
+    /// Whether a change exceeded the memory limit since the state was last empty.
     has_overflowed: bool,
 }
 
 #[derive(Default)]
 struct Room {
-    /// By the seq in their ack.
+    /// Keyed by the seq in the change's ack.
     changes: BTreeMap<u64, Change>,
     /// The new seqs of resent messages, for the changes that refer to them.
     moved: BTreeMap<u64, u64>,
@@ -127,12 +128,12 @@ impl Provisional {
     fn report(&self, room: &str, seq: u64, change: &Change, outcome: Settled) {
         if let Some(listeners) = self.settlements.get() {
             let (request_id, room) = (change.request_id().to_owned(), room.to_owned());
-            // The listeners may have gone.
+            // All receivers may have been dropped.
             let _ = listeners.send(Settlement { request_id, room, seq, outcome });
         }
     }
 
-    /// The change at a seq, as it must be sent now.
+    /// Returns the change at `seq`, updated for the new seqs of resent messages.
     fn to_resend(&self, room: &str, seq: u64) -> Option<Change> {
         let state = self.lock();
         let kept = state.rooms.get(room)?;
@@ -141,23 +142,23 @@ impl Provisional {
 }
 
 impl Client {
-    /// Whether a message had a provisional ack and has not been settled yet. See [`Client::settlements`].
+    /// Returns whether a message had a provisional ack and is not settled yet. See [`Client::settlements`].
     pub fn is_provisional(&self, receipt: &Receipt) -> bool {
         let state = self.core().provisional.lock();
         state.has_overflowed || state.rooms.get(&receipt.room).is_some_and(|it| it.changes.contains_key(&receipt.seq))
     }
 
-    /// Reports from now on what becomes of messages, edits, redactions and removals whose ack was provisional. A
-    /// listener that is 1,024 behind loses the oldest.
+    /// Subscribes to the outcomes of messages, edits, redactions and removals whose ack was provisional. A receiver
+    /// that falls 1,024 items behind loses the oldest.
     pub fn settlements(&self) -> broadcast::Receiver<Settlement> {
         self.core().provisional.settlements.get_or_init(|| broadcast::channel(SETTLEMENTS).0).subscribe()
     }
 
-    /// Waits until no change is provisional. The client keeps them in memory, so call this before the program exits.
-    /// It takes as long as the office stays isolated.
+    /// Waits until no change is provisional, which takes as long as the office stays isolated. The client keeps
+    /// provisional changes only in memory, so call this before the program exits.
     ///
     /// # Errors
-    /// The client ended first.
+    /// Fails if the client ends first.
     pub async fn settled(&self) -> Result<(), ClientError> {
         let mut is_empty = self.core().provisional.is_empty.subscribe();
         while tokio::time::timeout(PAUSE.0, is_empty.wait_for(|is_empty| *is_empty)).await.is_err() {
@@ -179,7 +180,7 @@ impl Client {
         }
     }
 
-    /// Settles a room's changes in order. Returns `None` at the first that must wait.
+    /// Settles a room's changes in order. Returns `None` at the first change that cannot be settled yet.
     async fn settle_room(&self, room: String) -> Option<()> {
         let provisional = &self.core().provisional;
         let seqs: Vec<u64> = provisional.lock().rooms.get(&room)?.changes.keys().copied().collect();
@@ -201,7 +202,7 @@ impl Client {
         Some(())
     }
 
-    /// Returns `None` if the outcome is not known yet.
+    /// Resends a lost change. Returns `None` if the outcome is not known yet.
     async fn resend(&self, change: Change) -> Option<Settled> {
         match change.send(self).await {
             Ok(commit) => Some(Settled::Resent(commit)),
@@ -240,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn an_edit_follows_its_resent_message() {
+    fn edit_targets_new_seq_of_resent_message() {
         let kept = Provisional::new();
         kept.keep("room", 5, message("first"));
         kept.keep("room", 6, edit(5));

@@ -1,4 +1,4 @@
-//! When to ping, and when silence means that a session is dead.
+//! Decides when to ping the router, and when a silent session counts as dead.
 
 use std::time::Duration;
 
@@ -6,18 +6,18 @@ use tokio::time::Instant;
 
 use crate::dial::Session;
 
-/// How often to ping when the server does not say.
+/// The ping interval if the server specifies none.
 const INTERVAL: Duration = Duration::from_secs(10);
-/// After how many silent intervals a session is dead.
+/// The number of silent ping intervals after which a session is dead.
 const SILENT_INTERVALS: u32 = 3;
-/// The same while requests wait for answers: so long a silence is worth a ping, and one that lasts as long again is death.
+/// While requests are pending, this much silence triggers a ping. The session is dead after the same time again.
 const IMPATIENCE: Duration = Duration::from_secs(3);
 
-/// The life signs of a session.
+/// Tracks a session's liveness.
 #[derive(Debug)]
 pub(crate) struct Pulse {
     interval: Duration,
-    /// When a frame came last.
+    /// When the last frame was received.
     pub(crate) heard: Instant,
     /// When the next regular ping is due.
     pub(crate) ping_at: Instant,
@@ -25,7 +25,7 @@ pub(crate) struct Pulse {
     pinged: Option<Instant>,
 }
 
-/// What to do now.
+/// The action that the driver should take now.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Beat {
     Quiet,
@@ -46,7 +46,7 @@ impl Pulse {
         Self { interval, heard: now, ping_at: now + interval, pinged: None }
     }
 
-    /// When to look next. `watched`: requests wait for answers.
+    /// Returns when to call [`Self::beat`] next. `watched` is true while requests are pending.
     pub(crate) fn wake_at(&self, watched: bool) -> Instant {
         if !watched {
             return self.ping_at;
@@ -55,7 +55,7 @@ impl Pulse {
         self.ping_at.min(since + IMPATIENCE)
     }
 
-    /// What to do now; `watched` is asked only when it matters.
+    /// Returns the action to take now. Calls `watched` only if its result matters.
     pub(crate) fn beat(&mut self, now: Instant, watched: impl FnOnce() -> bool) -> Beat {
         let silence = now.saturating_duration_since(self.heard);
         if silence > self.interval * SILENT_INTERVALS {
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_idle_session_is_pinged_and_dies_after_three_silent_intervals() {
+    fn idle_session_dies_after_three_silent_intervals() {
         let mut pulse = Pulse::with(Duration::from_secs(10));
         let start = pulse.heard;
         assert_eq!(pulse.beat(start + Duration::from_secs(9), || false), Beat::Quiet);
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_session_that_owes_answers_dies_soon() {
+    fn silent_session_with_pending_requests_dies_early() {
         let mut pulse = Pulse::with(Duration::from_secs(60));
         let start = pulse.heard;
         assert_eq!(pulse.wake_at(true), start + IMPATIENCE);
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_keeps_it_alive() {
+    fn received_frame_keeps_session_alive() {
         let mut pulse = Pulse::with(Duration::from_secs(60));
         let start = pulse.heard;
         assert_eq!(pulse.beat(start + IMPATIENCE, || true), Beat::Ping);

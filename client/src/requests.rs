@@ -1,4 +1,4 @@
-//! Requests under way: sends and calls, each kept until its outcome is known.
+//! Tracks in-flight sends and calls until their outcomes are known.
 
 use std::{
     collections::{HashMap, hash_map::Entry},
@@ -15,64 +15,66 @@ use crate::{
     error::{Detail, is_retryable},
 };
 
-/// The rules' reason for an id that is used for something else (`docs/integrate/protocol-reference.md`).
+/// The server's error reason for a request id that is reused for a different request
+/// (`docs/integrate/protocol-reference.md`).
 const REQUEST_REUSED: &str = "REQUEST_REUSED";
 
-/// What tells a request from the others in a session.
+/// Identifies a request within a session.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Key {
     /// A mutating frame, by its request id.
     Frame(RequestId),
-    /// A call, by the number that this client gave it.
+    /// A call, by the number that this client assigned to it.
     Call(u64),
 }
 
-/// What a server answered.
+/// A successful response from the server.
 #[derive(Debug)]
 pub(crate) enum Answer {
     Ack { room: String, seq: u64, time: Option<Timestamp>, provisional: bool },
     Reply(Any),
 }
 
-/// An answer, and how often the request was sent for it.
+/// A response with the number of attempts that it took, or an error.
 pub(crate) type Outcome = Result<(Answer, u32), ClientError>;
 
 struct Pending {
-    /// The frame as it is sent, each time.
+    /// The encoded frame, sent unchanged with every attempt.
     frame: Bytes,
     reply: oneshot::Sender<Outcome>,
-    /// What to repeat the intent with, for errors, if the key does not say.
+    /// A call's request id, which errors report so that the caller can retry.
     request_id: Option<String>,
     deadline: Instant,
-    /// The order in which requests were made; repeated in the same order after a reconnect.
+    /// The submission order, in which requests are resent after a reconnect.
     order: u64,
     sent: u32,
-    /// Answers that are to come in this session: one for each time that it was sent there.
+    /// The number of responses still expected in this session: one for each attempt made in it.
     expected: u32,
     last: Option<Status>,
 }
 
-/// A frame that nobody waits for any more, and how many answers to it are to come.
+/// A frame that no caller waits for any more, and the number of responses to it that are still expected.
 struct Owed {
     frame: Bytes,
     answers: u32,
 }
 
-/// All requests under way. Bounded by the client's semaphores.
+/// All in-flight requests. Bounded by the client's semaphores.
 #[derive(Default)]
 pub(crate) struct Requests {
     pending: HashMap<Key, Pending>,
-    /// Answers name nothing but the id: one that comes late would be taken for that to another request with it. Until they have come, or
-    /// the session is over, no other frame gets the id. Bounded by what a router has under way for one session.
+    /// Abandoned frames whose responses are still expected. A response carries only the request id, so a late one could
+    /// be mistaken for the response to another request. The id stays reserved until all responses arrive or the session
+    /// ends. Bounded by the router's in-flight limit per session.
     owed: HashMap<Key, Owed>,
     made: u64,
-    /// No request's deadline is before it.
+    /// A lower bound on the deadlines of all pending requests.
     due: Option<Instant>,
 }
 
 impl Requests {
-    /// Keeps a request until it is settled or given up. Refused when the same one is under way already, or another one had its id a
-    /// moment ago.
+    /// Tracks a request until it is settled or abandoned. Fails if its id is already in flight, or is still reserved
+    /// for a different request.
     pub(crate) fn insert(
         &mut self,
         key: Key,
@@ -94,13 +96,13 @@ impl Requests {
         Ok(answer)
     }
 
-    /// The session is over: nothing that was asked in it gets an answer any more.
+    /// Stops expecting responses, because the session has ended.
     pub(crate) fn offline(&mut self) {
         self.owed.clear();
         self.pending.values_mut().for_each(|pending| pending.expected = 0);
     }
 
-    /// Takes out the request that an answer settles, if somebody waits for it.
+    /// Counts a response, and removes and returns the pending request that it settles, if any.
     fn answered(&mut self, key: Key) -> Option<Pending> {
         if let Some(mut pending) = self.pending.remove(&key) {
             pending.expected = pending.expected.saturating_sub(1);
@@ -116,7 +118,7 @@ impl Requests {
         None
     }
 
-    /// The frame to send for a request, if it is still wanted.
+    /// Counts an attempt and returns the frame to send, if the request is still pending.
     pub(crate) fn render(&mut self, key: Key) -> Option<Bytes> {
         let pending = self.pending.get_mut(&key)?;
         pending.sent += 1;
@@ -124,7 +126,7 @@ impl Requests {
         Some(pending.frame.clone())
     }
 
-    /// Whether the deadlines must be looked at sooner than was said before, because of a new one.
+    /// Registers a new deadline. Returns whether it is now the earliest.
     pub(crate) fn is_sooner(&mut self, deadline: Instant) -> bool {
         let sooner = self.due.is_none_or(|due| deadline < due);
         if sooner {
@@ -133,8 +135,8 @@ impl Requests {
         sooner
     }
 
-    /// Gives up the requests whose deadlines have passed. Returns when to look again. One look at all of them now and then is
-    /// cheaper than a timer for each.
+    /// Fails the requests whose deadlines have passed, and returns the next deadline. An occasional scan of all
+    /// requests is cheaper than one timer per request.
     pub(crate) fn expire_due(&mut self, now: Instant) -> Option<Instant> {
         if self.due.is_some_and(|due| due <= now) {
             for (key, pending) in self.pending.extract_if(|_, pending| pending.deadline <= now) {
@@ -147,16 +149,16 @@ impl Requests {
         self.due
     }
 
-    /// The outcome is known. Answers to what nobody waits for any more are dropped.
+    /// Completes a request with its response. Drops the response if the request was abandoned.
     pub(crate) fn settle(&mut self, key: Key, answer: Answer) {
         if let Some(pending) = self.answered(key) {
             let _ = pending.reply.send(Ok((answer, pending.sent)));
         }
     }
 
-    /// The server sent an error. Returns when to send the request again, if it should be.
+    /// Handles an error from the server. Returns the retry delay if the request should be retried.
     pub(crate) fn fail(&mut self, key: Key, error: Status) -> Option<Duration> {
-        // A cut may last for hours. Sends wait for its end; whoever has made a call, and but once, is told at once.
+        // A partition may last for hours. Sends wait for it to end, but a call fails at once on its first attempt.
         let is_first_call = matches!(key, Key::Call(_)) && self.pending.get(&key).is_some_and(|call| call.sent == 1);
         if is_first_call && status::has_reason(&error, reason::OFFICE_ALONE) {
             self.reject(key, ClientError::Refused(Box::new(Detail::of(&error))));
@@ -175,28 +177,29 @@ impl Requests {
         None
     }
 
-    /// Fails a request for good because the server's answer made no sense.
+    /// Fails a request without retrying it.
     pub(crate) fn reject(&mut self, key: Key, error: ClientError) {
         if let Some(pending) = self.answered(key) {
             let _ = pending.reply.send(Err(error));
         }
     }
 
-    /// Whoever waited for the request has gone.
+    /// Abandons a request because its caller has stopped waiting.
     pub(crate) fn forget(&mut self, key: Key) {
         if let Some(pending) = self.pending.remove(&key) {
             owe(&mut self.owed, key, &pending);
         }
     }
 
-    /// All requests, in the order in which they were made.
+    /// Returns the keys of all pending requests in submission order.
     pub(crate) fn keys_in_order(&self) -> Vec<Key> {
         let mut keys: Vec<_> = self.pending.iter().map(|(key, pending)| (pending.order, *key)).collect();
         keys.sort_unstable_by_key(|(order, _)| *order);
         keys.into_iter().map(|(_, key)| key).collect()
     }
 
-    /// The client ends. What was never sent fails with the cause; the rest is unknown.
+    /// Fails all requests because the client has ended. Unsent requests fail with `cause`, the rest with an unknown
+    /// outcome.
     pub(crate) fn end(&mut self, cause: &ClientError) {
         for (key, pending) in self.pending.drain() {
             let error = match pending.sent {
@@ -207,26 +210,26 @@ impl Requests {
         }
     }
 
-    /// How many are under way.
     pub(crate) fn len(&self) -> usize {
         self.pending.len()
     }
 }
 
-/// Notes the answers to come to a frame that nobody waits for any more. Calls have numbers of their own, which are never used again.
+/// Records the responses still expected for an abandoned frame. Calls need no tracking, because their numbers are never
+/// reused.
 fn owe(owed: &mut HashMap<Key, Owed>, key: Key, pending: &Pending) {
     if let (Key::Frame(_), 1..) = (key, pending.expected) {
         owed.insert(key, Owed { frame: pending.frame.clone(), answers: pending.expected });
     }
 }
 
-/// What the server says, too, of an id that is used for something else.
+/// Returns the same refusal that the server gives for a reused request id.
 fn reused() -> ClientError {
     let why = "this request id was just used for a different request; nothing was sent, so use a new id";
     ClientError::Refused(Box::new(Detail::local(REQUEST_REUSED, why)))
 }
 
-/// What to repeat an intent with.
+/// Returns the id with which the caller can retry the request.
 fn request_id(key: Key, said: Option<String>) -> Option<String> {
     match key {
         Key::Frame(id) => Some(id.to_string()),
@@ -234,11 +237,11 @@ fn request_id(key: Key, said: Option<String>) -> Option<String> {
     }
 }
 
-/// The deadline passed: what is known of the outcome, and whom to tell.
+/// Returns the caller's reply channel and the error for a request whose deadline has passed.
 fn expired(key: Key, pending: Pending) -> (oneshot::Sender<Outcome>, ClientError) {
     let request_id = request_id(key, pending.request_id);
     let error = match pending.last {
-        // Whatever the newest attempt came to, an earlier one may be under way still.
+        // Whatever the latest attempt returned, an earlier attempt may still be in progress.
         Some(status) => ClientError::Unknown { detail: Box::new(Detail::of(&status)), request_id },
         None if pending.sent == 0 => unknown("NOT_SENT", "no session was established before the deadline", request_id),
         None => unknown("DEADLINE_EXCEEDED", "no response before the deadline", request_id),
@@ -257,69 +260,69 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_deadline_after_a_retryable_answer_leaves_the_outcome_unknown() {
+    async fn deadline_after_retryable_error_gives_unknown_outcome() {
         let (mut requests, key, now) = (Requests::default(), Key::Call(1), Instant::now());
-        let answer = requests.insert(key, Bytes::new(), Some("ab".to_owned()), now).expect("it is new");
+        let answer = requests.insert(key, Bytes::new(), Some("ab".to_owned()), now).expect("the id is unused");
         assert!(requests.is_sooner(now));
         requests.render(key);
         let busy = status::retryable(Code::ResourceExhausted, "OVERLOADED", "busy", Duration::from_millis(1));
         assert!(requests.fail(key, busy).is_some());
         assert_eq!(requests.expire_due(now), None);
-        let expired = answer.await.expect("it is told").expect_err("its time is over");
+        let expired = answer.await.expect("the caller is notified").expect_err("the deadline has passed");
         assert!(matches!(&expired, ClientError::Unknown { request_id: Some(id), .. } if id == "ab"), "{expired}");
     }
 
-    /// As when a send is given up, repeated and acked by the answer to the first.
+    /// A send is abandoned and retried, and the response to the first attempt acks the retry.
     #[tokio::test]
-    async fn a_late_answer_is_not_taken_for_that_to_another_request_with_the_id() {
+    async fn late_response_does_not_settle_another_request_with_same_id() {
         let (mut requests, id, now) = (Requests::default(), Key::Frame(RequestId::fresh()), Instant::now());
         let ack = || Answer::Ack { room: "r".to_owned(), seq: 16, time: None, provisional: false };
         let ask = |requests: &mut Requests, text: &'static str| {
             let answer = requests.insert(id, Bytes::from_static(text.as_bytes()), None, now)?;
-            requests.render(id).expect("it is wanted");
+            requests.render(id).expect("the request is pending");
             Ok::<_, ClientError>(answer)
         };
-        let given_up = ask(&mut requests, "one").expect("it is new");
+        let given_up = ask(&mut requests, "one").expect("the id is unused");
         requests.is_sooner(now);
         requests.expire_due(now);
-        assert!(given_up.await.expect("it is told").is_err());
-        let again = ask(&mut requests, "one").expect("the same may be asked again");
+        assert!(given_up.await.expect("the caller is notified").is_err());
+        let again = ask(&mut requests, "one").expect("an identical request may be retried");
         requests.settle(id, ack());
-        assert!(again.await.expect("it is told").is_ok());
-        let refused = ask(&mut requests, "another").expect_err("an answer to the first is to come");
+        assert!(again.await.expect("the caller is notified").is_ok());
+        let refused = ask(&mut requests, "another").expect_err("a response is still expected");
         assert_eq!(refused.reason(), Some(REQUEST_REUSED));
         requests.settle(id, ack());
-        let mut another = ask(&mut requests, "another").expect("all answers have come");
-        assert!(another.try_recv().is_err(), "and none was taken for its own");
+        let mut another = ask(&mut requests, "another").expect("all responses have arrived");
+        assert!(another.try_recv().is_err(), "no earlier response settled the new request");
         requests.forget(id);
         assert!(ask(&mut requests, "a third").is_err());
         requests.offline();
-        assert!(ask(&mut requests, "a third").is_ok(), "nothing comes from a session that is over");
+        assert!(ask(&mut requests, "a third").is_ok(), "a new session releases the id");
     }
 
     #[tokio::test]
-    async fn deadlines_are_looked_at_when_the_first_of_them_is_due() {
+    async fn requests_expire_in_deadline_order() {
         let (mut requests, now) = (Requests::default(), Instant::now());
         let at = |seconds| now + Duration::from_secs(seconds);
         let mut answers: Vec<_> = [5, 3, 9]
             .into_iter()
             .map(|seconds| {
                 let id = RequestId::fresh();
-                let answer = requests.insert(Key::Frame(id), Bytes::new(), None, at(seconds)).expect("it is new");
+                let answer = requests.insert(Key::Frame(id), Bytes::new(), None, at(seconds)).expect("the id is unused");
                 (requests.is_sooner(at(seconds)), id, answer)
             })
             .collect();
         assert_eq!(answers.iter().map(|(sooner, ..)| *sooner).collect::<Vec<_>>(), [true, true, false]);
         assert_eq!(requests.expire_due(at(2)), Some(at(3)));
         assert_eq!(requests.expire_due(at(5)), Some(at(9)));
-        let (_, _, last) = answers.pop().expect("the third");
+        let (_, _, last) = answers.pop().expect("there are three requests");
         for (_, id, answer) in answers {
-            let error = answer.await.expect("it is told").expect_err("its time is over");
+            let error = answer.await.expect("the caller is notified").expect_err("the deadline has passed");
             let wanted = id.to_string();
             assert!(matches!(&error, ClientError::Unknown { request_id: Some(id), .. } if *id == wanted), "{error}");
         }
         requests.settle(Key::Call(1), Answer::Reply(Any::default()));
         assert_eq!((requests.len(), requests.expire_due(at(9)), requests.len()), (1, None, 0));
-        assert!(last.await.expect("it is told").is_err());
+        assert!(last.await.expect("the caller is notified").is_err());
     }
 }

@@ -13,18 +13,19 @@ use hansard_proto::v1::{
 
 use crate::{Client, ClientError};
 
-/// A field that every server fills in.
+/// Unwraps a response field that every server sets, or returns a protocol error.
 pub(crate) fn required<T>(field: Option<T>, name: &str) -> Result<T, ClientError> {
     field.ok_or_else(|| ClientError::Protocol(format!("the response has no {name}")))
 }
 
 impl Client {
-    /// Creates a room, public or private. It works at every router when this returns.
+    /// Creates a public or private room. The room is usable at every router when this returns.
     pub async fn create_room(&self, name: &str, topic: &str, visibility: Visibility) -> Result<Room, ClientError> {
         self.create_room_at("", name, topic, visibility).await
     }
 
-    /// Creates a room in the office at the site `home`; `"*"` is the whole company, and `""` the router's office.
+    /// Creates a room whose home office is the site `home`. `"*"` means the whole company, and `""` the router's
+    /// office.
     pub async fn create_room_at(
         &self,
         home: &str,
@@ -45,7 +46,7 @@ impl Client {
         required(response.room, "room")
     }
 
-    /// The room of this person and another; the same one whoever asks, and however often.
+    /// Opens the DM between the current user and `person`. Both users always get the same room.
     pub async fn open_direct(&self, person: &str) -> Result<Room, ClientError> {
         let request = OpenDirectRoomRequest { request_id: self.request_id().to_string(), person: person.to_owned() };
         let response: OpenDirectRoomResponse =
@@ -53,21 +54,21 @@ impl Client {
         required(response.room, "room")
     }
 
-    /// The talk of this person and two to six others; a new one unless they have one with just these people. The answer
-    /// names those who could not be added.
+    /// Opens a group DM with two to six other users, reusing an existing one that has exactly these members. The
+    /// response lists the users who could not be added.
     pub async fn open_group_talk(&self, people: &[String]) -> Result<OpenGroupTalkResponse, ClientError> {
         let request = OpenGroupTalkRequest { request_id: self.request_id().to_string(), people: people.to_vec() };
         self.call("hansard.v1.RoomService/OpenGroupTalk", &request, Some(&request.request_id)).await
     }
 
-    /// A room that this person is in, or a public one.
+    /// Returns a room that is public, or that the current user is a member of.
     pub async fn room(&self, room: &str) -> Result<Room, ClientError> {
         let request = GetRoomRequest { room: room.to_owned() };
         let response: GetRoomResponse = self.call("hansard.v1.RoomService/GetRoom", &request, None).await?;
         required(response.room, "room")
     }
 
-    /// A page of rooms; `page_token` is empty for the first.
+    /// Returns a page of rooms. `page_token` is empty for the first page.
     pub async fn list_rooms(
         &self,
         filter: RoomFilter,
@@ -78,7 +79,8 @@ impl Client {
         self.call("hansard.v1.RoomService/ListRooms", &request, None).await
     }
 
-    /// Enters a public room, or one that this person is invited to; shows one again that was hidden by leaving it.
+    /// Joins a public room, or a room that the current user is invited to. Also unhides a room that [`Client::leave`]
+    /// hid.
     pub async fn join(&self, room: &str) -> Result<Commit, ClientError> {
         let request = JoinRoomRequest { request_id: self.request_id().to_string(), room: room.to_owned() };
         let response: JoinRoomResponse =
@@ -86,7 +88,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Leaves a room. A direct or closed one is hidden and muted for this person alone.
+    /// Leaves a room. A DM or a closed room is instead hidden and muted, for the current user only.
     pub async fn leave(&self, room: &str) -> Result<Commit, ClientError> {
         let request = LeaveRoomRequest { request_id: self.request_id().to_string(), room: room.to_owned() };
         let response: LeaveRoomResponse =
@@ -94,7 +96,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Makes somebody a member at once; who left by their own wish is invited, and becomes one by joining.
+    /// Adds a member immediately. A user who left the room voluntarily is only invited, and must join it again.
     pub async fn invite(&self, room: &str, person: &str, role: Role) -> Result<Commit, ClientError> {
         let request = InviteMemberRequest {
             request_id: self.request_id().to_string(),
@@ -107,7 +109,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Removes a member, for a reason that goes into the record.
+    /// Removes a member. The reason is recorded in the audit log.
     pub async fn remove(&self, room: &str, person: &str, reason: &str) -> Result<Commit, ClientError> {
         let request = RemoveMemberRequest {
             request_id: self.request_id().to_string(),
@@ -146,8 +148,8 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Gives a room another name. A group talk becomes a private room that this person owns. `confirmed` says yes to a
-    /// content rule that has asked.
+    /// Renames a room. A group DM becomes a private room that the current user owns. `confirmed` overrides a content
+    /// rule's warning.
     pub async fn rename_room(&self, room: &str, name: &str, confirmed: bool) -> Result<Commit, ClientError> {
         let request = RenameRoomRequest {
             request_id: self.request_id().to_string(),
@@ -160,7 +162,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Archives a room, which is still read and searched but takes nothing new; or brings it back.
+    /// Archives or unarchives a room. An archived room can be read and searched, but accepts no new messages.
     pub async fn archive_room(&self, room: &str, unarchive: bool) -> Result<Commit, ClientError> {
         let request =
             ArchiveRoomRequest { request_id: self.request_id().to_string(), room: room.to_owned(), unarchive };
@@ -169,7 +171,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Makes a public room private, for good.
+    /// Makes a public room private. This cannot be undone.
     pub async fn make_room_private(&self, room: &str) -> Result<Commit, ClientError> {
         let request = MakeRoomPrivateRequest { request_id: self.request_id().to_string(), room: room.to_owned() };
         let response: MakeRoomPrivateResponse =
@@ -177,7 +179,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Lets those who enter a private room from now on read what was said before; or stops that.
+    /// Lets future members of a private room read its earlier messages. `stop` turns this off.
     pub async fn share_history(&self, room: &str, stop: bool) -> Result<Commit, ClientError> {
         let request =
             ShareRoomHistoryRequest { request_id: self.request_id().to_string(), room: room.to_owned(), stop };
@@ -186,7 +188,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Lets only a room's owners post outside threads; or stops that.
+    /// Allows only a room's owners to post outside threads. `stop` lifts the restriction.
     pub async fn restrict_posting(&self, room: &str, stop: bool) -> Result<Commit, ClientError> {
         let request = RestrictPostingRequest { request_id: self.request_id().to_string(), room: room.to_owned(), stop };
         let response: RestrictPostingResponse =
@@ -194,7 +196,8 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// For operators: closes a room for good, for a reason that goes into the record. Its members can read it.
+    /// For operators: closes a room permanently. Its members can still read it. The reason is recorded in the audit
+    /// log.
     pub async fn close_room(&self, room: &str, reason: &str) -> Result<Commit, ClientError> {
         let request = CloseRoomRequest {
             request_id: self.request_id().to_string(),
@@ -206,7 +209,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// For operators: makes a member an owner, for a reason that goes into the record.
+    /// For operators: makes a member an owner. The reason is recorded in the audit log.
     pub async fn name_owner(&self, room: &str, person: &str, reason: &str) -> Result<Commit, ClientError> {
         let request = NameRoomOwnerRequest {
             request_id: self.request_id().to_string(),
@@ -219,7 +222,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// A page of a room's members; `page_token` is empty for the first.
+    /// Returns a page of a room's members. `page_token` is empty for the first page.
     pub async fn members(
         &self,
         room: &str,

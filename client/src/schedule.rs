@@ -1,4 +1,4 @@
-//! Calls about messages that are sent later.
+//! Calls for scheduled messages.
 
 use hansard_proto::v1::{
     CancelScheduledRequest, CancelScheduledResponse, Commit, Event, ListScheduledRequest, ListScheduledResponse,
@@ -8,11 +8,13 @@ use prost_types::Timestamp;
 
 use crate::{Client, ClientError, Draft, RequestId, rooms::required};
 
-/// The upper half of the request id that confirms a held message; the lower half is its seq. The web client uses the same.
+/// The upper half of the request id that confirms a held message. The lower half is the message's seq. The web client
+/// uses the same id.
 const CONFIRMATION: u128 = 0xc0f1 << 64;
 
 impl Client {
-    /// Has a message sent later, by the rules of that moment. The seq of the answer names it until then.
+    /// Schedules a message for `send_at`, subject to the rules in force then. The returned seq identifies it until it
+    /// is sent.
     pub async fn schedule(&self, room: &str, draft: &Draft, send_at: Timestamp) -> Result<Commit, ClientError> {
         let Draft { text, thread_seq, mentions, mention_all, mention_groups, confirmed, files, automatic } =
             draft.clone();
@@ -43,7 +45,7 @@ impl Client {
         let erased = || ClientError::Invalid("the text of this message was erased; write it again".into());
         let Event { text, thread_seq, mentions, mention_all, mention_groups, .. } =
             held.event.clone().ok_or_else(erased)?;
-        // The author answered any content rule's question when they scheduled it.
+        // The author already confirmed any content rule's warning when scheduling the message.
         let draft = Draft { thread_seq, mentions, mention_all, mention_groups, ..Draft::new(text).confirmed() };
         let id = RequestId::of_bytes(&(CONFIRMATION | u128::from(held.seq)).to_be_bytes());
         let commit = self.with_request_id(id).schedule(&held.room, &draft, held.send_at.unwrap_or_default()).await?;
@@ -51,7 +53,7 @@ impl Client {
         Ok(commit)
     }
 
-    /// Takes a scheduled message back, or takes one off the list that was refused.
+    /// Cancels a scheduled message, or removes a refused one from the list.
     pub async fn cancel_scheduled(&self, room: &str, seq: u64) -> Result<Commit, ClientError> {
         let request = CancelScheduledRequest { request_id: self.request_id().to_string(), room: room.to_owned(), seq };
         let response: CancelScheduledResponse =
@@ -59,7 +61,7 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// A page of this person's messages that are not sent yet or were refused, over all rooms.
+    /// Returns a page of the current user's pending and refused scheduled messages, across all rooms.
     pub async fn scheduled(&self, page_size: i32, page_token: &str) -> Result<ListScheduledResponse, ClientError> {
         let request = ListScheduledRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListScheduled", &request, None).await

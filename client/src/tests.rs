@@ -1,4 +1,4 @@
-//! The client against a router in memory.
+//! Tests of the client against an in-memory router.
 
 use std::{
     sync::{
@@ -27,10 +27,10 @@ async fn start() -> (Arc<Fake>, Client) {
 }
 
 async fn next(follow: &mut Follow) -> Item {
-    timeout(Duration::from_secs(10), follow.next()).await.expect("an item in time").expect("the follow goes on")
+    timeout(Duration::from_secs(10), follow.next()).await.expect("an item in time").expect("the follow is open")
 }
 
-/// Reads items until seq `to` is covered; returns the seqs of events.
+/// Reads items up to the event with seq `to`, and returns the seqs of the events.
 async fn read_to(follow: &mut Follow, to: u64) -> Vec<u64> {
     let mut seqs = Vec::new();
     while seqs.last() != Some(&to) {
@@ -44,7 +44,7 @@ async fn read_to(follow: &mut Follow, to: u64) -> Vec<u64> {
 }
 
 #[tokio::test]
-async fn many_sends_at_once_each_get_their_own_seq() {
+async fn concurrent_sends_get_distinct_seqs() {
     let (fake, client) = start().await;
     let sends = (0..2_000).map(|n| {
         let client = client.clone();
@@ -62,7 +62,7 @@ async fn many_sends_at_once_each_get_their_own_seq() {
 }
 
 #[tokio::test]
-async fn an_unknown_outcome_is_repeated_with_the_same_id() {
+async fn unknown_outcome_is_retried_with_same_id() {
     let (fake, client) = start().await;
     fake.faults.lock().unwrap().unknown = 3;
     let receipt = client.send(ROOM, "hello").await.unwrap();
@@ -71,7 +71,7 @@ async fn an_unknown_outcome_is_repeated_with_the_same_id() {
 }
 
 #[tokio::test]
-async fn a_lost_ack_doubles_nothing() {
+async fn lost_ack_does_not_duplicate_message() {
     let (fake, client) = start().await;
     fake.faults.lock().unwrap().lost_acks = 3;
     let receipt = client.send(ROOM, "hello").await.unwrap();
@@ -82,7 +82,7 @@ async fn a_lost_ack_doubles_nothing() {
 }
 
 #[tokio::test]
-async fn refused_and_unknown_are_told_apart() {
+async fn refusal_and_unknown_outcome_are_distinct_errors() {
     let (fake, client) = start().await;
     let refused = client.send(ROOM, "forbidden").await.unwrap_err();
     assert!(matches!(&refused, ClientError::Refused(detail) if detail.reason == "NOT_ALLOWED"), "{refused}");
@@ -102,7 +102,7 @@ async fn refused_and_unknown_are_told_apart() {
 }
 
 #[tokio::test]
-async fn calls_are_answered_or_refused() {
+async fn call_returns_response_or_refusal() {
     let (_fake, client) = start().await;
     assert_eq!(client.room(ROOM).await.unwrap().id, ROOM);
     let refused = client.cluster_status().await.unwrap_err();
@@ -110,7 +110,7 @@ async fn calls_are_answered_or_refused() {
 }
 
 #[tokio::test]
-async fn a_bad_token_is_said_at_once() {
+async fn connect_fails_fast_with_invalid_token() {
     let (fake, url) = Fake::start().await;
     fake.faults.lock().unwrap().token = Some("other".into());
     let begun = Instant::now();
@@ -120,7 +120,7 @@ async fn a_bad_token_is_said_at_once() {
 }
 
 #[tokio::test]
-async fn nobody_there_is_unreachable() {
+async fn connect_without_listener_returns_unreachable() {
     let mut config = Config::new(["http://127.0.0.1:1"], "token");
     config.connect_deadline = Duration::from_millis(300);
     let error = Client::connect(config).await.err().unwrap();
@@ -131,7 +131,7 @@ async fn nobody_there_is_unreachable() {
 
 // Promise protocol-is-enough.
 #[tokio::test]
-async fn addresses_where_nobody_listens_are_told_long_before_the_deadline() {
+async fn absent_deadline_makes_connect_fail_early() {
     let mut config = Config::new(["http://127.0.0.1:1", "http://127.0.0.1:2"], "token");
     config.connect_deadline = Duration::from_secs(60);
     config.absent_deadline = Some(Duration::from_millis(100));
@@ -141,9 +141,9 @@ async fn addresses_where_nobody_listens_are_told_long_before_the_deadline() {
     assert!(begun.elapsed() < Duration::from_secs(30), "{:?}", begun.elapsed());
 }
 
-/// Its machine may die in the middle of the handshake: then nothing more ever comes, not even the end of the connection.
+/// If a router's machine dies during the handshake, the client receives nothing more, not even a TCP reset.
 #[tokio::test(start_paused = true)]
-async fn a_router_that_falls_silent_in_the_handshake_is_given_up() {
+async fn stalled_tls_handshake_times_out() {
     let silent = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let mut config = Config::new([format!("https://{}", silent.local_addr().unwrap())], "token");
     config.ca_pem = Some(Vec::new());
@@ -152,16 +152,16 @@ async fn a_router_that_falls_silent_in_the_handshake_is_given_up() {
     assert!(matches!(&error, ClientError::Unreachable(why) if why.contains("handshake timed out")), "{error}");
 }
 
-// Promise protocol-is-enough: What a proxy says is no final answer; an address where nothing listens is reported at
-// once.
-/// A proxy that is being configured answers in the place of the router, in HTTP; gRPC makes codes of that which are final from a router.
+// Promise protocol-is-enough: A proxy's error is not final, and an address without a listener is reported quickly.
+/// A proxy that is being reconfigured responds with HTTP errors. gRPC maps them to codes that would be fatal from a
+/// router.
 #[tokio::test]
-async fn what_a_proxy_says_is_no_answer_of_a_routers() {
+async fn proxy_errors_are_retried() {
     for code in [Code::Unimplemented, Code::PermissionDenied, Code::Unauthenticated, Code::Unavailable] {
         let (fake, url) = Fake::start().await;
         fake.faults.lock().unwrap().proxy = vec![code; 3];
         let client = Client::connect(Config::new([url], "token")).await.unwrap();
-        // Then in the middle of a session.
+        // Inject the same errors when an established session reconnects.
         fake.faults.lock().unwrap().proxy = vec![code; 2];
         fake.cut(None);
         assert_eq!(client.send(ROOM, "hello").await.unwrap().seq, 1, "{code}");
@@ -170,7 +170,7 @@ async fn what_a_proxy_says_is_no_answer_of_a_routers() {
 }
 
 #[tokio::test]
-async fn an_ended_token_ends_a_fixed_client_and_renews_a_provided_one() {
+async fn expired_token_ends_client_unless_provider_renews_it() {
     let (fake, url) = Fake::start().await;
     let fixed = Client::connect(Config::new([url.clone()], "t1")).await.unwrap();
     let drawn = Arc::new(AtomicU32::new(0));
@@ -203,7 +203,7 @@ async fn a_reconnect_hint_is_followed() {
 }
 
 #[tokio::test]
-async fn a_follow_is_whole_across_cuts_and_doubles() {
+async fn follow_delivers_once_despite_disconnects_and_duplicates() {
     let (fake, client) = start().await;
     fake.faults.lock().unwrap().doubles = true;
     let mut follow = client.follow(ROOM, Start::After(0)).unwrap();
@@ -227,7 +227,7 @@ async fn a_follow_is_whole_across_cuts_and_doubles() {
 }
 
 #[tokio::test]
-async fn a_hole_is_reported_and_a_gap_handed_on() {
+async fn follow_reports_holes_and_forwards_gaps() {
     let (fake, client) = start().await;
     for n in 0..6 {
         fake.commit(&format!("r{n}"), ROOM, "x");
@@ -245,7 +245,7 @@ async fn a_hole_is_reported_and_a_gap_handed_on() {
 }
 
 #[tokio::test]
-async fn a_slow_reader_holds_up_nobody_and_loses_nothing() {
+async fn slow_reader_loses_no_events_and_blocks_no_other_follow() {
     let (fake, url) = Fake::start().await;
     let mut config = Config::new([url], "token");
     config.follow_buffer = 8;
@@ -264,7 +264,7 @@ async fn a_slow_reader_holds_up_nobody_and_loses_nothing() {
 }
 
 #[tokio::test]
-async fn a_follow_from_now_keeps_its_place() {
+async fn follow_from_now_keeps_cursor_across_reconnect() {
     let (fake, client) = start().await;
     fake.commit("r1", ROOM, "before");
     let mut follow = client.follow(ROOM, Start::Now).unwrap();
@@ -278,14 +278,14 @@ async fn a_follow_from_now_keeps_its_place() {
 async fn a_refused_follow_ends_with_its_reason() {
     let (_fake, client) = start().await;
     let mut follow = client.follow("ffffffffffffffffffffffffffffffff", Start::After(0)).unwrap();
-    let Item::Ended(error) = next(&mut follow).await else { panic!("it goes on") };
+    let Item::Ended(error) = next(&mut follow).await else { panic!("the follow did not end") };
     assert_eq!(error.reason(), Some("ROOM_UNKNOWN"));
     assert!(follow.next().await.is_none());
     assert!(matches!(client.follow("x", Start::Now), Err(ClientError::Invalid(_))));
 }
 
 #[tokio::test]
-async fn more_rooms_than_a_hello_carries_are_all_resumed() {
+async fn follows_beyond_hello_cursor_limit_are_resumed() {
     let (fake, client) = start().await;
     let rooms: Vec<_> = (0..1_500).map(|n| format!("{n:032x}")).collect();
     let mut follows: Vec<_> = rooms.iter().map(|room| client.follow(room, Start::After(0)).unwrap()).collect();
@@ -301,7 +301,7 @@ async fn more_rooms_than_a_hello_carries_are_all_resumed() {
 }
 
 #[tokio::test]
-async fn a_silent_router_is_left() {
+async fn client_reconnects_when_router_ignores_pings() {
     let (fake, url) = Fake::start().await;
     fake.faults.lock().unwrap().mute = true;
     let client = Client::connect(Config::new([url], "token")).await.unwrap();
@@ -310,7 +310,7 @@ async fn a_silent_router_is_left() {
 }
 
 #[tokio::test]
-async fn closing_fails_what_is_under_way() {
+async fn close_fails_pending_sends_and_follows() {
     let (fake, client) = start().await;
     fake.faults.lock().unwrap().silent = true;
     let mut follow = client.follow(ROOM, Start::After(0)).unwrap();
@@ -338,7 +338,7 @@ async fn a_session_moves_to_the_nearest_site_and_comes_back_to_it() {
     let is_near = async |sessions| {
         let deadline = Instant::now() + Duration::from_secs(60);
         while client.stats().sessions < sessions {
-            assert!(Instant::now() < deadline, "the session stays where it is");
+            assert!(Instant::now() < deadline, "the session did not move");
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         let before = near.events(ROOM).len();
@@ -348,5 +348,5 @@ async fn a_session_moves_to_the_nearest_site_and_comes_back_to_it() {
     assert!(is_near(2).await);
     near.cut(None);
     assert!(is_near(4).await);
-    assert_eq!(far.hellos().len(), 2, "it was at the other site in between");
+    assert_eq!(far.hellos().len(), 2, "the client reconnected through the far site");
 }

@@ -1,4 +1,4 @@
-//! Calls about threads, pins, saved messages, and what was said to this person.
+//! Calls for threads, pins, saved messages and mentions.
 
 use hansard_proto::v1::{
     Commit, Event, FollowThreadRequest, FollowThreadResponse, ListFollowedThreadsRequest, ListFollowedThreadsResponse,
@@ -11,8 +11,8 @@ use prost_types::Timestamp;
 use crate::{Client, ClientError, rooms::required};
 
 impl Client {
-    /// A page of the thread that a message has begun: with `before_seq` the newest messages below it, else (0) the oldest
-    /// above `after_seq`.
+    /// Returns a page of the thread under `root_seq`: the newest messages below `before_seq` or, if that is 0, the
+    /// oldest above `after_seq`.
     pub async fn thread(
         &self,
         room: &str,
@@ -25,7 +25,8 @@ impl Client {
         self.call("hansard.v1.MessageService/ListThread", &request, None).await
     }
 
-    /// Brings a thread's replies into this person's inbox; or stops that, until they write there again.
+    /// Adds a thread's replies to the current user's inbox. `stop` turns this off until the user next posts in the
+    /// thread.
     pub async fn follow_thread(&self, room: &str, root_seq: u64, stop: bool) -> Result<(), ClientError> {
         let request =
             FollowThreadRequest { request_id: self.request_id().to_string(), room: room.to_owned(), root_seq, stop };
@@ -34,7 +35,8 @@ impl Client {
         Ok(())
     }
 
-    /// The threads that this person follows, the newest reply first; `page_token` is empty for the first page.
+    /// Returns a page of the threads that the current user follows, by newest reply. `page_token` is empty for the
+    /// first page.
     pub async fn followed_threads(
         &self,
         page_size: i32,
@@ -44,7 +46,7 @@ impl Client {
         self.call("hansard.v1.MessageService/ListFollowedThreads", &request, None).await
     }
 
-    /// Pins a message to its room, for everybody in it, or takes the pin away.
+    /// Pins a message for all members of its room, or unpins it if `take_away` is set.
     pub async fn pin(&self, room: &str, target_seq: u64, take_away: bool) -> Result<Commit, ClientError> {
         let (request_id, room) = (self.request_id().to_string(), room.to_owned());
         let request = PinMessageRequest { request_id, room, target_seq, take_away };
@@ -53,31 +55,32 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// The pinned messages of a room, the one that was pinned last first.
+    /// Returns a room's pinned messages, most recently pinned first.
     pub async fn pins(&self, room: &str) -> Result<Vec<Event>, ClientError> {
         let request = ListPinsRequest { room: room.to_owned() };
         let response: ListPinsResponse = self.call("hansard.v1.MessageService/ListPins", &request, None).await?;
         Ok(response.events)
     }
 
-    /// What was said to this person over all rooms, newest first; `page_token` is empty for the first page.
+    /// Returns a page of the current user's mentions in all rooms, newest first. `page_token` is empty for the first
+    /// page.
     pub async fn mentions(&self, page_size: i32, page_token: &str) -> Result<ListMentionsResponse, ClientError> {
         let request = ListMentionsRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListMentions", &request, None).await
     }
 
-    /// As [`Client::mentions`], and also the replies in threads that this person follows.
+    /// Like [`Client::mentions`], but also includes replies in threads that the current user follows.
     pub async fn inbox(&self, page_size: i32, page_token: &str) -> Result<ListInboxResponse, ClientError> {
         let request = ListInboxRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListInbox", &request, None).await
     }
 
-    /// Keeps a message for later, for this person alone; of one that is saved already it changes the reminder.
+    /// Saves a message to the current user's private list. If it is already saved, updates its reminder.
     pub async fn save(&self, room: &str, seq: u64, remind_at: Option<Timestamp>) -> Result<(), ClientError> {
         self.change_saved(room, SaveMessageRequest { seq, remind_at, ..SaveMessageRequest::default() }).await
     }
 
-    /// Takes a message off this person's saved ones.
+    /// Removes a message from the current user's saved messages.
     pub async fn unsave(&self, room: &str, seq: u64) -> Result<(), ClientError> {
         self.change_saved(room, SaveMessageRequest { seq, remove: true, ..SaveMessageRequest::default() }).await
     }
@@ -89,13 +92,13 @@ impl Client {
         Ok(())
     }
 
-    /// This person's saved messages, the last one first; `page_token` is empty for the first page.
+    /// Returns a page of the current user's saved messages, latest first. `page_token` is empty for the first page.
     pub async fn saved(&self, page_size: i32, page_token: &str) -> Result<ListSavedResponse, ClientError> {
         let request = ListSavedRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListSaved", &request, None).await
     }
 
-    /// Says of what in a room this person wants to be notified.
+    /// Sets the current user's notification level for a room.
     pub async fn set_notify(&self, room: &str, notify: RoomNotify) -> Result<(), ClientError> {
         let (request_id, room) = (self.request_id().to_string(), room.to_owned());
         let request = SetRoomNotifyRequest { request_id, room, notify: notify.into() };

@@ -1,16 +1,16 @@
-//! The check that events and gaps cover a room's seqs without hole or double.
+//! Checks that events and gaps cover a room's seqs without holes or duplicates.
 
-/// What to do with an item that covers `from..=to`.
+/// How an item that covers `from..=to` relates to the cursor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// It is next. A gap that begins with seqs already covered starts at `from` now.
+    /// The item is the next one. A gap that overlaps seqs already covered is trimmed to start at `from`.
     Next {
         /// The first seq that is new.
         from: u64,
     },
-    /// All of it was there before.
+    /// All of the item's seqs were already covered.
     Double,
-    /// Seqs are missing before it.
+    /// Seqs are missing before the item.
     Hole {
         /// The first missing seq.
         from: u64,
@@ -19,7 +19,7 @@ pub(crate) enum Verdict {
     },
 }
 
-/// Where a follow stands.
+/// A follow's cursor.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Tracker {
     /// The last seq covered.
@@ -31,12 +31,12 @@ impl Tracker {
         Self { last: after }
     }
 
-    /// The last seq covered: the cursor to resume from.
+    /// Returns the last seq covered, which is the cursor to resume from.
     pub(crate) fn last(&self) -> u64 {
         self.last
     }
 
-    /// Judges an item; does not move.
+    /// Classifies an item without moving the cursor.
     pub(crate) fn judge(&self, from: u64, to: u64) -> Verdict {
         if to <= self.last {
             Verdict::Double
@@ -47,7 +47,7 @@ impl Tracker {
         }
     }
 
-    /// All up to here is covered now.
+    /// Marks all seqs up to `to` as covered.
     pub(crate) fn advance(&mut self, to: u64) {
         assert!(to >= self.last, "a cursor never moves back");
         self.last = to;
@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_doubles_and_holes() {
+    fn detects_duplicates_and_holes() {
         let mut tracker = Tracker::new(0);
         assert_eq!(tracker.judge(1, 1), Verdict::Next { from: 1 });
         tracker.advance(1);

@@ -1,36 +1,37 @@
-//! The messages that go over the wire.
+//! The protocol's messages.
 //!
-//! Programs build requests field by field, so the struct of a request keeps the fields that it had at the first release.
-//! A request that has got new ones since stands here as it was, and the new ones are for the SDK's own methods.
+//! Programs build requests with struct literals, so adding a field would break them. A request that has gained fields
+//! since the first release is therefore redefined here with only its original fields. The SDK's own methods use the new
+//! fields.
 
 use hansard_proto::v1 as whole;
 pub use hansard_proto::v1::*;
 use prost::{Message, Name};
 
-/// Says something in a room.
+/// Sends a message to a room.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct SendMessageRequest {
-    /// The identity of this intent.
+    /// The idempotency key. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: String,
     /// The room's id.
     #[prost(string, tag = "2")]
     pub room: String,
-    /// What is said, UTF-8, 1 to 16,384 bytes.
+    /// The message text: 1 to 16,384 bytes of UTF-8.
     #[prost(string, tag = "3")]
     pub text: String,
 }
 
-/// Puts a new text in the place of an own message, which mentions nobody from then on.
+/// Replaces the text of one of the caller's messages, and removes its mentions.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct EditMessageRequest {
-    /// The identity of this intent.
+    /// The idempotency key. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: String,
     /// The room's id.
     #[prost(string, tag = "2")]
     pub room: String,
-    /// The message to change.
+    /// The seq of the message to edit.
     #[prost(uint64, tag = "3")]
     pub target_seq: u64,
     /// The new text, 1 to 16,384 bytes.
@@ -38,13 +39,13 @@ pub struct EditMessageRequest {
     pub text: String,
 }
 
-/// Asks for an office to be set, and keeps its strict mode as it is.
+/// Requests that an office's settings be set, leaving its strict mode unchanged.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct SetOfficeRequest {
-    /// The identity of this intent.
+    /// The idempotency key. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: String,
-    /// The settings.
+    /// The office's settings.
     #[prost(message, optional, tag = "2")]
     pub office: Option<Office>,
 }
@@ -52,16 +53,16 @@ pub struct SetOfficeRequest {
 /// Creates a room.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct CreateRoomRequest {
-    /// The identity of this intent; its scope is the person.
+    /// The idempotency key, unique per user. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: String,
-    /// 1 to 128 bytes, no control characters.
+    /// The room's name: 1 to 128 bytes, without control characters.
     #[prost(string, tag = "2")]
     pub name: String,
-    /// At most 1,024 bytes.
+    /// The room's topic, at most 1,024 bytes.
     #[prost(string, tag = "3")]
     pub topic: String,
-    /// Public or private; private if not said.
+    /// Public or private. The default is private.
     #[prost(enumeration = "Visibility", tag = "4")]
     pub visibility: i32,
 }
@@ -69,75 +70,75 @@ pub struct CreateRoomRequest {
 /// Changes a room's topic.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct SetRoomTopicRequest {
-    /// The identity of this intent; its scope is the room.
+    /// The idempotency key, unique per room. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: String,
     /// The room's id.
     #[prost(string, tag = "2")]
     pub room: String,
-    /// At most 1,024 bytes.
+    /// The new topic, at most 1,024 bytes.
     #[prost(string, tag = "3")]
     pub topic: String,
 }
 
-/// Lists where somebody has sent something.
+/// Lists the rooms in which a user has sent messages.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct ListSentRequest {
-    /// Who has sent it.
+    /// The sender's id.
     #[prost(string, tag = "1")]
     pub person: String,
-    /// Since when.
+    /// The start of the period.
     #[prost(message, optional, tag = "2")]
     pub since: Option<prost_types::Timestamp>,
-    /// From the page before; empty for the first.
+    /// The token from the previous page, or empty for the first page.
     #[prost(string, tag = "3")]
     pub page_token: String,
 }
 
-/// Lets two people talk.
+/// Allows two users to communicate.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct AllowContactRequest {
-    /// The identity of this intent; its scope is the person.
+    /// The idempotency key, unique per user. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: String,
-    /// One of the two.
+    /// The first user's id.
     #[prost(string, tag = "2")]
     pub person: String,
-    /// The other.
+    /// The second user's id.
     #[prost(string, tag = "3")]
     pub other: String,
-    /// Until when. Absent: for as many days as the rule book says.
+    /// When the contact expires. If absent, the policy determines the number of days.
     #[prost(message, optional, tag = "4")]
     pub until: Option<prost_types::Timestamp>,
-    /// The question that this answers; empty if nobody asked.
+    /// The contact request that this approves, or empty if there is none.
     #[prost(string, tag = "5")]
     pub ask: String,
 }
 
-/// Asks for an auditor to get a scope.
+/// Requests a scope for an auditor.
 #[derive(Clone, PartialEq, Eq, Hash, Message)]
 pub struct AskScopeRequest {
-    /// The identity of this intent; its scope is the person.
+    /// The idempotency key, unique per user. Reuse it for every retry.
     #[prost(string, tag = "1")]
     pub request_id: String,
     /// The number of an open case.
     #[prost(string, tag = "2")]
     pub case: String,
-    /// The id of who is to be the auditor: neither who asks nor who says yes.
+    /// The auditor's id. The auditor can be neither the requester nor the approver.
     #[prost(string, tag = "3")]
     pub auditor: String,
-    /// What may be read.
+    /// The messages that the auditor may read.
     #[prost(message, optional, tag = "4")]
     pub extent: Option<Extent>,
-    /// Until when it holds: at most 400 days from now.
+    /// When the scope expires, at most 400 days from now.
     #[prost(message, optional, tag = "5")]
     pub ends: Option<prost_types::Timestamp>,
-    /// Direct talks may be exported too.
+    /// Whether DMs may also be exported.
     #[prost(bool, tag = "6")]
     pub exports_direct: bool,
 }
 
-macro_rules! named_as_ever {
+macro_rules! impl_proto_name {
     ($($request:ident)*) => {
         $(impl Name for $request {
             const PACKAGE: &'static str = whole::$request::PACKAGE;
@@ -154,7 +155,7 @@ macro_rules! named_as_ever {
     };
 }
 
-named_as_ever! {
+impl_proto_name! {
     SendMessageRequest EditMessageRequest CreateRoomRequest SetRoomTopicRequest ListSentRequest AllowContactRequest
     AskScopeRequest SetOfficeRequest
 }
@@ -164,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn requests_that_grew_are_built_as_ever_and_mean_the_same() {
+    fn original_request_structs_decode_as_current_messages() {
         let (request_id, room, text) = ("1".to_owned(), "2".to_owned(), "hello".to_owned());
         let send = SendMessageRequest { request_id: request_id.clone(), room: room.clone(), text: text.clone() };
         let read = whole::SendMessageRequest::decode(&*send.encode_to_vec()).unwrap();

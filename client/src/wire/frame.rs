@@ -1,4 +1,4 @@
-//! A router's frame, and reading the frequent ones in place.
+//! Frames from a router, with zero-copy views of the frequent kinds.
 
 use std::str::from_utf8;
 
@@ -7,22 +7,22 @@ use prost::{Message, bytes::Bytes, encoding::decode_varint};
 
 use crate::ClientError;
 
-/// The numbers of frames in a `ConnectResponse`.
+/// The field numbers of these frames in a `ConnectResponse`.
 const ACK: u64 = 2;
 const EVENT: u64 = 6;
 
-/// An undecoded `ConnectResponse`. It shares its memory with those that came with it, so don't keep it for long.
+/// An undecoded `ConnectResponse`. It shares a buffer with the frames that arrived with it, so do not keep it for long.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame(pub Bytes);
 
 /// A frame, read without allocating.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum View<'a> {
-    /// Something happened in a followed room.
+    /// An event in a followed room.
     Event(EventView<'a>),
     /// A send or a read mark was committed.
     Ack(AckView<'a>),
-    /// Anything else: see [`Frame::decode`].
+    /// Any other frame. Use [`Frame::decode`] to read it.
     Other,
 }
 
@@ -31,13 +31,13 @@ pub enum View<'a> {
 pub struct EventView<'a> {
     /// The room's id.
     pub room: &'a str,
-    /// Its place in the room.
+    /// The event's seq in the room.
     pub seq: u64,
-    /// Its time in the record, microseconds since 1970.
+    /// The event's timestamp in the audit log, in microseconds since 1970.
     pub time_us: i64,
-    /// What happened, such as `message`.
+    /// The kind of event, such as `message`.
     pub kind: &'a str,
-    /// The id of the person who did it.
+    /// The id of the user who caused the event.
     pub sender: &'a str,
     /// The text of a message or an edit.
     pub text: &'a str,
@@ -46,13 +46,13 @@ pub struct EventView<'a> {
 /// The fields of an `Ack`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct AckView<'a> {
-    /// The request that was committed.
+    /// The id of the committed request.
     pub request: u128,
     /// The room's id.
     pub room: &'a str,
-    /// The entry's seq; for a read mark, the mark.
+    /// The entry's seq or, for a read mark, the mark's position.
     pub seq: u64,
-    /// The entry's time in the record, microseconds since 1970.
+    /// The entry's timestamp in the audit log, in microseconds since 1970.
     pub time_us: i64,
 }
 
@@ -68,7 +68,8 @@ impl Frame {
         view.unwrap_or(View::Other)
     }
 
-    /// Decodes all of it. `None`: a kind of frame that this SDK does not know, which is to be passed over.
+    /// Decodes the whole frame. Returns `None` for a kind of frame that this SDK does not know, which callers should
+    /// ignore.
     pub fn decode(&self) -> Result<Option<connect_response::Frame>, ClientError> {
         let response = ConnectResponse::decode(&self.0[..]);
         Ok(response.map_err(|error| ClientError::Protocol(error.to_string()))?.frame)
@@ -105,7 +106,7 @@ fn ack(mut body: &[u8]) -> Option<AckView<'_>> {
     Some(ack)
 }
 
-/// A `Timestamp` in microseconds.
+/// Decodes a `Timestamp` to microseconds.
 fn micros(mut body: &[u8]) -> Option<i64> {
     let (mut seconds, mut nanos) = (0, 0);
     while !body.is_empty() {
@@ -122,11 +123,11 @@ fn micros(mut body: &[u8]) -> Option<i64> {
 pub(super) enum Value<'a> {
     Number(u64),
     Bytes(&'a [u8]),
-    /// One of a fixed width, which none of the fields that are read here has.
+    /// A fixed-width value. None of the fields read here has that type.
     Fixed,
 }
 
-/// Takes a field and its number from the front; `None` if it is malformed.
+/// Consumes the first field, and returns its number and value. Returns `None` if the field is malformed.
 pub(super) fn take_field<'a>(from: &mut &'a [u8]) -> Option<(u64, Value<'a>)> {
     let key = decode_varint(from).ok()?;
     let value = match key & 7 {

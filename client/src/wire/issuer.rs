@@ -1,4 +1,4 @@
-//! Signs the tokens of simulated people.
+//! Signs tokens for simulated users.
 
 use std::{
     path::Path,
@@ -13,18 +13,19 @@ use sha2::{Digest, Sha256};
 
 use crate::ClientError;
 
-/// Signs tokens with the Ed25519 key of `hansard token issue`. The key is parsed once, and so a token costs little more
-/// than its signature.
+/// Signs tokens with the Ed25519 key of `hansard token issue`. The key is parsed only once, so a token costs little
+/// more than its signature.
 pub struct Issuer {
     key: Ed25519KeyPair,
     /// The encoded header of every token, and the dot after it.
     header: String,
-    /// The JSON with which the claims of every token begin.
+    /// The JSON prefix of every token's claims, with `iss` and `aud`.
     parties: String,
 }
 
 impl Issuer {
-    /// Reads the private key in a PEM file. `issuer` and `audience` are what routers expect as `iss` and `aud`.
+    /// Loads the private key from a PEM file. `issuer` and `audience` are the `iss` and `aud` claims that routers
+    /// expect.
     pub fn load(key_file: &Path, issuer: &str, audience: &str) -> Result<Self, ClientError> {
         let path = key_file.display();
         let pem = std::fs::read(key_file)
@@ -32,7 +33,7 @@ impl Issuer {
         Self::from_pem(&hansard_text::utf8(pem), issuer, audience)
     }
 
-    /// The same, from what such a file holds.
+    /// Like [`Issuer::load`], but takes the PEM file's contents.
     pub fn from_pem(pem: &[u8], issuer: &str, audience: &str) -> Result<Self, ClientError> {
         let der = PrivatePkcs8KeyDer::from_pem_slice(pem).ok();
         let key = der.and_then(|der| Ed25519KeyPair::from_pkcs8(der.secret_pkcs8_der()).ok()).ok_or_else(|| {
@@ -40,7 +41,7 @@ impl Issuer {
                 "the issuer's key is not an Ed25519 private key in PEM; use the key of `hansard token issue`".into(),
             )
         })?;
-        // Routers know the key by its thumbprint (RFC 7638), which hashes these members in this order.
+        // Routers identify the key by its thumbprint (RFC 7638), which hashes these members in this order.
         let public = BASE64URL_NOPAD.encode(key.public_key().as_ref());
         let thumbprint = Sha256::digest(format!(r#"{{"crv":"Ed25519","kty":"OKP","x":"{public}"}}"#));
         let header = json!({ "alg": "EdDSA", "kid": BASE64URL_NOPAD.encode(&thumbprint) });
@@ -51,13 +52,13 @@ impl Issuer {
         })
     }
 
-    /// A token for the person `subject`, good from now on for `lifetime`. `name` is the claim with the display name;
-    /// routers take that into a profile only when somebody signs in by a browser.
+    /// Returns a token for the user `subject` that is valid from now for `lifetime`. `name` is the display name claim,
+    /// which routers copy to the profile only on a browser sign-in.
     pub fn token(&self, subject: &str, name: &str, lifetime: Duration) -> String {
         self.sign(subject, name, lifetime, "")
     }
 
-    /// The same for an operator, as routers know one by the defaults of `operator_claim` and `operator_values`.
+    /// Like [`Issuer::token`], but for an operator, assuming the default `operator_claim` and `operator_values`.
     pub fn operator_token(&self, subject: &str, name: &str, lifetime: Duration) -> String {
         self.sign(subject, name, lifetime, r#","roles":["operator"]"#)
     }

@@ -1,8 +1,9 @@
-//! Bare sessions, for load generators that hold very many: only frames, no reconnecting and no tracking.
+//! Low-level sessions for load generators that hold very many. They only carry frames: there is no reconnecting and no
+//! request tracking.
 //!
-//! [`Trunk::connect`] and [`Sockets::connect`] both give [`Sessions`], by which numbered sessions at one router are
-//! opened and spoken on, and [`Events`], which hands out what the router says. Each `open` is answered by exactly one
-//! [`Event::Closed`], whatever happens, and from then on its number is free.
+//! [`Trunk::connect`] and [`Sockets::connect`] both return [`Sessions`] and [`Events`]. The first opens numbered
+//! sessions at one router and sends on them, and the second delivers the router's frames. Each `open` always leads to
+//! exactly one [`Event::Closed`], after which the session's number can be reused.
 
 mod frame;
 mod issuer;
@@ -33,49 +34,49 @@ pub use sockets::Sockets;
 use tonic::Code;
 pub use trunk::Trunk;
 
-/// The reason of sessions that [`Sessions::abort`] has ended.
+/// The close reason of sessions that [`Sessions::abort`] ended.
 pub const ABORTED: &str = "ABORTED_BY_CLIENT";
-/// The reason of sessions whose connection could not be made.
+/// The close reason of sessions whose connection could not be established.
 pub const CONNECT_FAILED: &str = "CONNECT_FAILED";
-/// The reason of sessions whose connection ended without a word of the router's.
+/// The close reason of sessions whose connection ended without a status from the router.
 pub const CONNECTION_LOST: &str = "CONNECTION_LOST";
 
-/// The largest frame that is passed on, bytes. Routers refuse far smaller ones, each on its own session; one that does
-/// not fit into a trunk's message would end all sessions.
+/// The maximum size of an outgoing frame, in bytes. Routers refuse far smaller frames, which affects only the frame's
+/// session. A frame too large for a trunk message would end all sessions.
 const MAX_FRAME_BYTES: usize = 512 << 10;
-/// How many events a batch has at most, unless the router has put more into one message.
+/// The maximum number of events in a batch, unless a single message from the router contains more.
 const BATCH: usize = 4_096;
 
-/// What happens to a session.
+/// An event on a session.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Event {
-    /// The router says something.
+    /// The router sent a frame.
     Frame(Frame),
-    /// The session has ended, and its number is free. Without a status if [`Sessions::close`] has ended it.
+    /// The session has ended, and its number can be reused. There is no status if [`Sessions::close`] ended it.
     Closed(Option<Status>),
 }
 
-/// Why something was not passed on. Nothing has changed.
+/// The reason why a frame was not queued. The failed call has no effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum WireError {
-    /// Too much waits to be written: 4 MiB on a trunk, or 256 frames on a socket.
+    /// The send queue is full. It holds 4 MiB on a trunk, or 256 frames on a socket.
     #[error("the send queue is full because the router is not keeping up; try again later")]
     Full,
     /// A session with this number is open.
     #[error("the session number is in use; wait for its Closed event before reusing it")]
     InUse,
-    /// No session with this number is open, or it is being closed.
+    /// No session with this number is open, or the session is closing.
     #[error("no session with this number is open")]
     NotOpen,
-    /// The frame has more than 512 KiB.
+    /// The frame is larger than 512 KiB.
     #[error("the frame is too large; the limit is 64 KiB")]
     TooLarge,
-    /// The trunk has ended, or all was aborted.
+    /// The trunk has ended, or [`Sessions::abort`] was called.
     #[error("the connection is closed; reconnect")]
     Ended,
 }
 
-/// What a trunk and sockets do, each in their own way. Frames are encoded.
+/// The operations that trunks and sockets both implement. Frames are already encoded.
 trait Carrier: Send + Sync {
     fn open(&self, number: u32, hello: Vec<u8>) -> Result<(), WireError>;
     fn send(&self, number: u32, frame: Vec<u8>) -> Result<(), WireError>;
@@ -84,12 +85,12 @@ trait Carrier: Send + Sync {
     fn abort(&self);
 }
 
-/// Numbered sessions at one router. No method waits. Clones speak for the same sessions.
+/// Numbered sessions at one router. No method blocks, and clones refer to the same sessions.
 #[derive(Clone)]
 pub struct Sessions(Arc<dyn Carrier>);
 
 impl Sessions {
-    /// Opens a session. Its first event is the frame `welcome`, if it is admitted.
+    /// Opens a session. If the router admits it, its first event is the `welcome` frame.
     pub fn open(&self, number: u32, hello: Hello) -> Result<(), WireError> {
         self.0.open(number, bounded(encode(connect_request::Frame::Hello(hello)))?)
     }
@@ -99,20 +100,21 @@ impl Sessions {
         self.0.send(number, bounded(encode(frame))?)
     }
 
-    /// Sends the frame `send` with a plain text, without making strings for it. Request ids that ascend cost the nodes
-    /// far less than ids from all over the range.
+    /// Sends a `send` frame with plain text, without allocating strings. Ascending request ids are much cheaper for the
+    /// nodes than random ones.
     pub fn send_text(&self, number: u32, request: u128, room: &str, text: &str) -> Result<(), WireError> {
         self.0.send(number, bounded(hot::send(&request.to_be_bytes(), room, text))?)
     }
 
-    /// Ends a session, if it is open. Frames may still come before its [`Event::Closed`].
+    /// Closes a session, if it is open. Frames may still arrive before its [`Event::Closed`].
     pub fn close(&self, number: u32) {
         self.0.close(number);
     }
 
-    /// Makes a session a slow reader: the router can't send more to it. What is under way still comes, on a trunk up to
-    /// 256 frames. Routers close a session that has not taken what waits for it for 30 s; a socket learns of that only
-    /// once it is resumed.
+    /// Stops reading from a session, to simulate a slow reader. Frames already in transit still arrive, up to 256 on a
+    /// trunk.
+    ///
+    /// Routers close a session that has left frames unread for 30 s. A socket notices that only after it is resumed.
     pub fn pause(&self, number: u32) {
         self.0.set_paused(number, true);
     }
@@ -122,14 +124,14 @@ impl Sessions {
         self.0.set_paused(number, false);
     }
 
-    /// Drops all connections without a word to the router. Every session is closed with the reason [`ABORTED`], and
-    /// then [`Events`] ends. To go on, connect again.
+    /// Drops all connections without notifying the router. Every session is closed with the reason [`ABORTED`], and
+    /// then [`Events`] ends. Connect again to continue.
     pub fn abort(&self) {
         self.0.abort();
     }
 }
 
-/// What happens to the sessions. While it is not read, the router is held up. Dropping it aborts all sessions.
+/// The events of all sessions. Not reading them applies backpressure to the router. Dropping this aborts all sessions.
 pub struct Events {
     source: Source,
     sessions: Sessions,
@@ -141,11 +143,11 @@ enum Source {
 }
 
 impl Events {
-    /// Waits for events, and appends at least one to `batch`, each with its session's number and in that session's
-    /// order. Nothing is lost if the future is dropped.
+    /// Waits for events, and appends at least one to `batch`, each with its session's number. A session's events stay
+    /// in order. Cancel-safe.
     ///
     /// # Errors
-    /// Why the trunk has ended, or that all was aborted. Every session has had its [`Event::Closed`] before.
+    /// Fails when the trunk has ended or was aborted, after every session has received its [`Event::Closed`].
     pub async fn next(&mut self, batch: &mut Vec<(u32, Event)>) -> Result<(), Status> {
         match &mut self.source {
             Source::Trunk(reader) => reader.next(batch).await,
@@ -165,7 +167,7 @@ fn halves(carrier: Arc<dyn Carrier>, source: Source) -> (Sessions, Events) {
     (sessions.clone(), Events { source, sessions })
 }
 
-/// The end of all sessions, and those that have yet to be told of it.
+/// The status that ended all sessions, and the sessions that have not received their [`Event::Closed`] yet.
 struct Ending {
     status: Status,
     numbers: Vec<u32>,

@@ -1,4 +1,4 @@
-//! One session's WebSocket, from connecting to its end.
+//! The task that runs one session's WebSocket.
 
 use std::{
     io,
@@ -32,16 +32,16 @@ use crate::{ClientError, Io};
 
 const PATH: &str = "/v1/connect";
 const SUBPROTOCOL: &str = "hansard.v1.proto";
-/// How long connecting and both handshakes may take. Routers under a rush let them wait for their turn.
+/// The timeout for connecting, including the TLS and WebSocket handshakes. An overloaded router queues handshakes.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long the router may take to answer a close.
+/// How long to wait for the router's response to a close frame.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
-/// A socket's buffer for reading, bytes: small, as most are idle. It grows for a larger frame.
+/// The initial size of a socket's read buffer in bytes. It is small because most sockets are idle, and grows as needed.
 const READ_BUFFER: usize = 1 << 10;
-/// The first byte of a `reconnect`: field 12, with a length.
+/// The first byte of a `reconnect` frame: field 12, length-delimited.
 const RECONNECT_KEY: u8 = 12 << 3 | 2;
 
-/// Where sockets connect to, and from.
+/// The remote and local addresses that sockets use.
 pub(super) struct Target {
     uri: Uri,
     addresses: Vec<SocketAddr>,
@@ -84,7 +84,7 @@ impl Target {
         Ok(client_async_with_config(request, stream, Some(config)).await?.0)
     }
 
-    /// Connects to the first of the host's addresses that answers.
+    /// Connects to the first of the host's addresses that accepts the connection.
     async fn tcp(&self, number: u32) -> io::Result<TcpStream> {
         let source = (number as usize).checked_rem(self.sources.len()).map(|index| self.sources[index]);
         let mut failure = io::Error::other("the host has no address with the same IP version as the source address");
@@ -105,10 +105,10 @@ impl Target {
     }
 }
 
-/// What a socket's task has of its session.
+/// The socket task's side of a session.
 pub(super) struct Socket {
     pub(super) number: u32,
-    /// What is to be written, the hello first. It ends when the session is to be closed.
+    /// The frames to write, starting with the hello. Closing this channel closes the session.
     pub(super) frames: mpsc::Receiver<Vec<u8>>,
     pub(super) paused: watch::Receiver<bool>,
     pub(super) events: mpsc::Sender<(u32, Event)>,
@@ -116,7 +116,7 @@ pub(super) struct Socket {
 
 impl Socket {
     pub(super) async fn run(mut self, target: Arc<Target>) {
-        // Boxed, so that the handshakes' kilobytes are not part of the task for all its life.
+        // Boxed, so that the task does not hold several kilobytes of handshake state for its whole life.
         let connected = Box::pin(timeout(CONNECT_TIMEOUT, target.connect(self.number))).await;
         let failed = |why| status::new(Code::Unavailable, CONNECT_FAILED, format!("{}: {why}", target.uri));
         let end = match connected.map(|connected| connected.map(StreamExt::split)) {
@@ -125,11 +125,11 @@ impl Socket {
             Err(_) => failed(format!("connection timed out after {CONNECT_TIMEOUT:?}")),
         };
         let end = (!self.frames.is_closed()).then_some(end);
-        // If nobody reads events any more, nobody needs to know.
+        // Ignore the error if the event reader is gone.
         let _ = self.events.send((self.number, Event::Closed(end))).await;
     }
 
-    /// Reads and writes side by side, and returns how the socket has ended.
+    /// Reads and writes concurrently, and returns the status with which the socket ended.
     async fn talk(
         &mut self,
         mut sink: impl Sink<Message> + Unpin,
@@ -140,7 +140,7 @@ impl Socket {
             let mut last = None;
             loop {
                 let message = stream.next().await;
-                // The sender goes only after this task has ended.
+                // The sender is dropped only after this task has ended.
                 let _ = paused.wait_for(|paused| !paused).await;
                 match message {
                     Some(Ok(Message::Binary(bytes))) => {
@@ -150,7 +150,7 @@ impl Socket {
                     }
                     Some(Ok(Message::Close(Some(close)))) => return closed(&close, last),
                     Some(Ok(Message::Close(None))) | None => return lost("the router closed the socket"),
-                    // The library answers Pings by itself.
+                    // The library responds to pings automatically.
                     Some(Ok(_)) => {}
                     Some(Err(error)) => return lost(error.to_string()),
                 }
@@ -166,13 +166,13 @@ impl Socket {
             end = &mut reading => return end,
             _ = writing => {}
         }
-        // After a close, to drop a socket with unread frames would reset it, and the router could lose what was written
-        // last. After an error, what the router said before tells more than the error does.
+        // Keep reading. After a close, dropping a socket with unread frames would reset it, and the router could lose
+        // the last writes. After a write error, the router's last frames explain more than the error does.
         timeout(CLOSE_TIMEOUT, reading).await.unwrap_or_else(|_| lost("cannot write to the socket"))
     }
 }
 
-/// The status of a frame that is a `reconnect`, by which routers say why they close a socket.
+/// Returns the status of a `reconnect` frame, with which a router explains why it is closing the socket.
 fn farewell(frame: &Frame) -> Option<Status> {
     frame.0.first().filter(|&&key| key == RECONNECT_KEY)?;
     match frame.decode().ok()?? {
@@ -181,7 +181,8 @@ fn farewell(frame: &Frame) -> Option<Status> {
     }
 }
 
-/// Why the router has closed a socket. A close has room only for the reason; the frame before it has the whole status.
+/// Returns the status for a socket that the router closed. A close frame holds only the reason, so the full status
+/// comes from the preceding `reconnect` frame.
 fn closed(close: &CloseFrame, farewell: Option<Status>) -> Status {
     let reason = close.reason.as_str();
     if reason.is_empty() {

@@ -1,4 +1,4 @@
-//! Numbered sessions, each on a WebSocket of its own.
+//! Numbered sessions, each on its own WebSocket.
 
 use std::{
     collections::HashMap,
@@ -22,11 +22,11 @@ use super::{
 };
 use crate::ClientError;
 
-/// How many frames may wait to be written to one socket: as many sends as a router lets a session have under way.
+/// The capacity of a socket's write queue. It equals the router's limit on in-flight sends per session.
 const WAITING_FRAMES: usize = 256;
 
-/// Opens sessions on WebSockets. It keeps each number's TLS tickets, and so do its clones: connect with the same one
-/// again, and handshakes resume.
+/// Opens sessions on WebSockets. It stores TLS tickets per session number and shares them with its clones, so
+/// reconnecting through the same value resumes the handshakes.
 #[derive(Clone)]
 pub struct Sockets {
     ca_pem: Option<Vec<u8>>,
@@ -35,14 +35,14 @@ pub struct Sockets {
 }
 
 impl Sockets {
-    /// `ca_pem` is as in [`crate::Config`]. Sockets are spread over the local addresses in `sources` by their numbers,
-    /// since one address has only some 28,000 ports; without any, the system chooses.
+    /// `ca_pem` is as in [`crate::Config`]. Sockets are spread over the local addresses in `sources` by session number,
+    /// because one address has only about 28,000 ports. If `sources` is empty, the system chooses.
     pub fn new(ca_pem: Option<Vec<u8>>, sources: Vec<IpAddr>) -> Self {
         Self { ca_pem, sources, tickets: Arc::default() }
     }
 
-    /// Sessions at the router at `ws://host:port` or `wss://host:port`. This only looks the name up: each session
-    /// connects when it is opened, and is closed with the reason [`super::CONNECT_FAILED`] if it can't.
+    /// Prepares sessions at the router at `ws://host:port` or `wss://host:port`. This only resolves the name. Each
+    /// session connects when it is opened, and is closed with the reason [`super::CONNECT_FAILED`] if that fails.
     pub async fn connect(&self, address: &str) -> Result<(Sessions, Events), ClientError> {
         let tickets = || self.tickets.get_or_init(|| Tickets::new(self.ca_pem.as_deref()).map(Arc::new)).clone();
         let target = Arc::new(Target::resolve(address, self.sources.clone(), tickets).await?);
@@ -61,12 +61,12 @@ struct Shared {
 
 struct State {
     sessions: HashMap<u32, Session>,
-    /// `None` once all was aborted.
+    /// `None` after an abort.
     events: Option<mpsc::Sender<(u32, Event)>>,
 }
 
 struct Session {
-    /// `None` once it is being closed.
+    /// `None` once the session is closing.
     frames: Option<mpsc::Sender<Vec<u8>>>,
     paused: watch::Sender<bool>,
     task: AbortHandle,
@@ -94,7 +94,7 @@ impl Carrier for Shared {
         let frames = state.sessions.get(&number).and_then(|session| session.frames.as_ref());
         match frames.ok_or(WireError::NotOpen)?.try_send(frame) {
             Err(TrySendError::Full(_)) => Err(WireError::Full),
-            // As on a trunk, the frames of a session whose end has yet to be read are passed over.
+            // As on a trunk, discard frames for a session that has ended but whose `Closed` event is unread.
             Ok(()) | Err(TrySendError::Closed(_)) => Ok(()),
         }
     }
@@ -102,7 +102,7 @@ impl Carrier for Shared {
     fn close(&self, number: u32) {
         if let Some(session) = lock(&self.state).sessions.get_mut(&number) {
             session.frames = None;
-            // The router's answer to the close has to be read.
+            // Resume reading, so that the router's response to the close is received.
             session.paused.send_replace(false);
         }
     }
@@ -132,7 +132,7 @@ impl Reader {
         let count = self.events.recv_many(batch, BATCH).await;
         let sessions = &mut lock(&self.shared.state).sessions;
         if count == 0 {
-            // Only an abort ends all senders.
+            // Only an abort drops all senders.
             let ending = || Ending { status: aborted(), numbers: std::mem::take(sessions).into_keys().collect() };
             return self.ending.get_or_insert_with(ending).tell(batch);
         }
