@@ -1,6 +1,6 @@
 // A room's read confirmation requests, updated from the room's events.
 import type { AcknowledgementRequestJson } from '../gen/hansard/v1/acknowledgement_pb.ts';
-import type { EventJson } from '../shared/news.ts';
+import type { EventJson } from '../shared/messages.ts';
 
 /** Keyed by the message's seq. */
 export type Requests = ReadonlyMap<string, AcknowledgementRequestJson>;

@@ -1,6 +1,6 @@
 // The text edits behind the formatting buttons. For any selection, marks are placed where text.ts recognises them.
 import { JOINER } from './inline.ts';
-import { characterAt, characterBefore, isWordCharacter } from './letters.ts';
+import { characterAt, characterBefore, isWordCharacter } from './word-boundaries.ts';
 
 /** The value and selection of a text field. */
 export interface Selected {

@@ -1,6 +1,6 @@
 // Parses inline markup: emphasis, code and links. A mark is consumed only if it is unambiguous, because most users type
 // these characters for other purposes: `2*3*4`, `__init__.py`, `\\server\_new`, or a backtick as an apostrophe.
-import { characterAt, characterBefore, isUnspaced, isWordCharacter } from './letters.ts';
+import { characterAt, characterBefore, isUnspaced, isWordCharacter } from './word-boundaries.ts';
 
 export type Inline =
   | { kind: 'text'; text: string }

@@ -1,7 +1,7 @@
 // A mention is written as @ and a name, and the user's id is sent alongside the text. For a name picked from the
 // suggestions, its position is tracked together with the id, because two users may have the same name.
 import { fold, matches } from './find.ts';
-import { characterAt, characterBefore, isUnspaced, isWordCharacter } from './letters.ts';
+import { characterAt, characterBefore, isUnspaced, isWordCharacter } from './word-boundaries.ts';
 
 /** A mention target: a user, a group, or everyone. */
 export interface MentionTarget {

@@ -1,5 +1,5 @@
 // Assigns rooms to sidebar sections and computes their unread counts.
-import { isDm, isNewTo, type Room } from '../shared/news.ts';
+import { isDm, isNewTo, type Room } from '../shared/messages.ts';
 
 /** The number of recent DMs that are listed in addition to unread DMs. The limit keeps the rooms below them visible. */
 export const RECENT_DMS = 8;

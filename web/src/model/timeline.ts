@@ -2,7 +2,7 @@
 // timeline covers a contiguous range of seqs, which can grow at both ends.
 import type { FileJson, GapReasonJson } from '../gen/hansard/v1/event_pb.ts';
 import type { ListHistoryResponseJson, ReactionCountJson, ThreadJson } from '../gen/hansard/v1/message_pb.ts';
-import type { EventJson, GapJson } from '../shared/news.ts';
+import type { EventJson, GapJson } from '../shared/messages.ts';
 import { copiedReply } from './reply-copy.ts';
 import { dayNumber } from './time.ts';
 

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { CustomGroupJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { MentionTarget } from '../model/mentions.ts';
-import type { EventJson } from '../shared/news.ts';
+import type { EventJson } from '../shared/messages.ts';
 import { namedList, readAll } from './colleagues/lists.ts';
 import { me } from './session.ts';
 

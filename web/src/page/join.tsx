@@ -9,8 +9,8 @@ import { textOf } from './room/open-room.ts';
 import { navigate } from './route.ts';
 import { beginSignedIn } from './session.ts';
 import { Card } from './sign-in.tsx';
+import { readMethodsAtPublicOrigin } from './sign-in-methods.ts';
 import { Loading } from './ui/states.tsx';
-import { readMethodsAtPublicOrigin } from './ways.ts';
 import { t } from './words.ts';
 
 const MIN_PASSWORD_LENGTH = 10;

@@ -3,7 +3,7 @@ import { loadTranslations } from './words.ts';
 
 export { AbsenceDialog } from './absence-dialog.tsx';
 export { Browse } from './browse.tsx';
-export { BlockedDialog } from './contacts/parted-dialog.tsx';
+export { BlockedDialog } from './contacts/blocked-dialog.tsx';
 export { Inbox } from './inbox.tsx';
 export { Join } from './join.tsx';
 export { NewRoom } from './new-room.tsx';

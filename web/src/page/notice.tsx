@@ -7,9 +7,9 @@ import { generateId } from '../shared/id.ts';
 import { messageOf } from './room/open-room.ts';
 import { begin, signOut } from './session.ts';
 import { Card } from './sign-in.tsx';
+import { callWithoutSession } from './sign-in-methods.ts';
 import { Loading } from './ui/states.tsx';
 import { Text } from './ui/text.tsx';
-import { callWithoutSession } from './ways.ts';
 import { t } from './words.ts';
 
 /** Routers learn of an acceptance within a second. */

@@ -5,7 +5,7 @@ import type { ListThreadResponseJson, ListUnreadResponseJson } from '../gen/hans
 import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
 import { isQuiet, isWeekend } from '../model/quiet.ts';
 import { plainText } from '../model/text.ts';
-import { type EventJson, isDm, type Room } from '../shared/news.ts';
+import { type EventJson, isDm, type Room } from '../shared/messages.ts';
 import { mentionsCurrentUser } from './groups.ts';
 import { availabilityOf } from './people.tsx';
 import { preferences } from './preferences.ts';

@@ -1,6 +1,6 @@
 // Passkeys through WebAuthn, provided by the browser or by a password manager.
 import { Refused } from '../session/fault.ts';
-import { post } from './ways.ts';
+import { post } from './sign-in-methods.ts';
 import { t } from './words.ts';
 
 export const hasPasskeys = 'PublicKeyCredential' in window && 'parseCreationOptionsFromJSON' in PublicKeyCredential;

@@ -2,7 +2,7 @@
 import { computed, effect, signal, untracked } from '@preact/signals';
 import type { ListSavedResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import { clusterNow, ensureClockSynced } from '../shared/clock.ts';
-import type { EventJson } from '../shared/news.ts';
+import type { EventJson } from '../shared/messages.ts';
 import { closeNotification, notifyOfReminder } from './notify.ts';
 import { messageOf } from './room/open-room.ts';
 import { call, erased, isErased, link, me, request, savedChanges } from './session.ts';

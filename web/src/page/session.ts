@@ -16,7 +16,7 @@ import type {
   ToWorker,
   Unsent,
   Update,
-} from '../shared/news.ts';
+} from '../shared/messages.ts';
 import type { ProvisionalMark } from '../shared/provisional.ts';
 import { addUnsent, readPeople as readCachedPeople, savePeople } from '../shared/store.ts';
 import { SLOW_POLL_MS, whileActive } from './activity.ts';

@@ -5,9 +5,9 @@ import { PERMISSION_DENIED, Refused } from '../session/fault.ts';
 import { hasPasskeys, signInByPasskey } from './passkey.ts';
 import { messageOf, textOf } from './room/open-room.ts';
 import { beginSignedIn, signInFault } from './session.ts';
+import { post, readMethodsAtPublicOrigin, type SignInMethods } from './sign-in-methods.ts';
 import { Logo } from './ui/logo.tsx';
 import { Loading } from './ui/states.tsx';
-import { post, readMethodsAtPublicOrigin, type SignInMethods } from './ways.ts';
 import { t } from './words.ts';
 
 /** Signs in and starts the session. Returns an error message, or an empty string on success. */

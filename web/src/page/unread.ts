@@ -1,7 +1,7 @@
 // The user's marks besides the read mark, shared by all devices: "unread from here", and which replies they have seen.
 
 import { isHighlighted } from '../model/sidebar.ts';
-import type { Room } from '../shared/news.ts';
+import type { Room } from '../shared/messages.ts';
 import { showError } from './room/actions.ts';
 import { hasLevel3 } from './server.ts';
 import { request, roomOf, rooms } from './session.ts';

@@ -1,6 +1,6 @@
 // Decides which of the user's own lists the pages must read again after a sync.
 
-import type { Update } from '../shared/news.ts';
+import type { Update } from '../shared/messages.ts';
 
 /** In the order of `SyncedRoom.listVersions`. */
 const FLAGS = ['savedChanged', 'scheduledChanged', 'unacknowledgedChanged'] as const;

@@ -2,7 +2,7 @@
 
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import { generateId } from '../shared/id.ts';
-import type { EventJson, Unsent } from '../shared/news.ts';
+import type { EventJson, Unsent } from '../shared/messages.ts';
 import type { Kept } from '../shared/provisional.ts';
 import { readUnsent, replaceUnsent } from '../shared/store.ts';
 import type { Calls } from './calls.ts';

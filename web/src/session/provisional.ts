@@ -2,7 +2,7 @@
 import type { CheckCommitsResponseJson } from '../gen/hansard/v1/office_pb.ts';
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import { generateId } from '../shared/id.ts';
-import type { EventJson, GapJson, Unsent } from '../shared/news.ts';
+import type { EventJson, GapJson, Unsent } from '../shared/messages.ts';
 import { type Kept, MAX_KEPT, type ProvisionalMark, toKept } from '../shared/provisional.ts';
 import type { Calls } from './calls.ts';
 import { isRetryable, Refused } from './fault.ts';

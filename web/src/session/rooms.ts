@@ -3,7 +3,7 @@
 import type { ListUnreadResponseJson, SyncedRoomJson, UnreadJson } from '../gen/hansard/v1/message_pb.ts';
 import type { ListRoomsResponseJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import type { ConnectRequestJson, ConnectResponseJson } from '../gen/hansard/v1/session_pb.ts';
-import type { EventJson, GapJson, Room } from '../shared/news.ts';
+import type { EventJson, GapJson, Room } from '../shared/messages.ts';
 import type { Calls } from './calls.ts';
 import { PERMISSION_DENIED, Refused } from './fault.ts';
 

@@ -3,7 +3,7 @@
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
 import type { ConnectResponseJson, SetPresenceJson, WelcomeJson } from '../gen/hansard/v1/session_pb.ts';
 import { forgetFiles } from '../shared/files.ts';
-import { type EventJson, merge, type ToPage, type ToWorker, type Update } from '../shared/news.ts';
+import { type EventJson, merge, type ToPage, type ToWorker, type Update } from '../shared/messages.ts';
 import {
   clearCaches,
   dropUnsent,

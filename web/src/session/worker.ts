@@ -1,6 +1,6 @@
 // Hosts the session in a SharedWorker for all tabs, or in a per-tab Worker if shared workers are unsupported. A
 // worker's timers are not throttled while the pages are hidden.
-import type { ToWorker } from '../shared/news.ts';
+import type { ToWorker } from '../shared/messages.ts';
 import { type Port, Session } from './session.ts';
 
 const home = `${self.location.protocol === 'https:' ? 'wss' : 'ws'}://${self.location.host}/v1/connect`;

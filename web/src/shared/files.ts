@@ -1,6 +1,6 @@
 // Stores unsent attachments in a separate IndexedDB database, so that uploads resume after a reload.
 import { type DBSchema, type IDBPDatabase, openDB } from 'idb';
-import type { SentFile } from './news.ts';
+import type { SentFile } from './messages.ts';
 
 export interface StoredFile extends SentFile {
   id: string;

@@ -1,6 +1,6 @@
 // Changes that have no off-site copy yet. They stay in the outbox's store, where `keptSince` distinguishes them.
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
-import type { Unsent } from './news.ts';
+import type { Unsent } from './messages.ts';
 
 /** With 16 kB of text each, this is 32 MB. */
 export const MAX_KEPT = 2000;

@@ -3,7 +3,7 @@ import { type DBSchema, type IDBPDatabase, openDB } from 'idb';
 import type { ListHistoryResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { PickedMention } from '../model/mentions.ts';
-import type { Room, Unsent } from './news.ts';
+import type { Room, Unsent } from './messages.ts';
 
 export interface Draft {
   person: string;

@@ -2,7 +2,7 @@
 // both preserve each room's order and use the same request ids.
 import type { GetPeopleResponseJson } from '../gen/hansard/v1/person_pb.ts';
 import type { CommitJson } from '../gen/hansard/v1/room_pb.ts';
-import type { Unsent } from '../shared/news.ts';
+import type { Unsent } from '../shared/messages.ts';
 import { toKept } from '../shared/provisional.ts';
 import { readSetup, registration, showNotification } from './notifications.ts';
 import { connect } from './router.ts';

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { preview } from 'vite';
-import type { EventJson } from '../../src/shared/news.ts';
+import type { EventJson } from '../../src/shared/messages.ts';
 import { type Company, startCompany, startRouter } from './company.ts';
 
 const PATIENCE_MS = 30_000;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { audiencesOf, evaluateAll, parsePolicy, type Zone } from '../../src/model/book.ts';
+import { audiencesOf, evaluateAll, parsePolicy, type Zone } from '../../src/model/policy.ts';
 
 /** As `GetPolicy` gives it. */
 const TEXT = `[approval]

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { diffLines } from '../../src/model/changes.ts';
+import { diffLines } from '../../src/model/diff.ts';
 
 const marks = { old: '-', new: '+', both: ' ' };
 const shown = (before: string, after: string) =>

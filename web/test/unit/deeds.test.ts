@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { withNames, withoutRepeats } from '../../src/model/deeds.ts';
+import { withNames, withoutRepeats } from '../../src/model/audit-events.ts';
 
 test('one look at all shards is one row, and another look, or another erasure, is another', () => {
   const deed = (index: number, kind: string, second: number) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { matches } from '../../src/model/find.ts';
 import { isQuiet } from '../../src/model/quiet.ts';
-import { merge, type Room, type Update } from '../../src/shared/news.ts';
+import { merge, type Room, type Update } from '../../src/shared/messages.ts';
 
 const room = (id: string, unread = 0) => ({ id, unread }) as Room;
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as settled } from 'node:timers/promises';
 import { Calls } from '../../src/session/calls.ts';
 import { Outbox } from '../../src/session/outbox.ts';
-import type { Unsent } from '../../src/shared/news.ts';
+import type { Unsent } from '../../src/shared/messages.ts';
 
 /** Sends a message to a router that refuses one method; returns what that was asked, and what the outbox has left. */
 async function send(body: Unsent['body'], refuses = ''): Promise<{ asked: object[]; left: object[] }> {

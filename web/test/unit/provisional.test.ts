@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Refused } from '../../src/session/fault.ts';
 import { Provisional } from '../../src/session/provisional.ts';
-import type { Unsent } from '../../src/shared/news.ts';
+import type { Unsent } from '../../src/shared/messages.ts';
 import { type Kept, MAX_KEPT } from '../../src/shared/provisional.ts';
 
 type Request = Record<string, unknown>;

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Calls } from '../../src/session/calls.ts';
 import { Rooms } from '../../src/session/rooms.ts';
-import type { Room } from '../../src/shared/news.ts';
+import type { Room } from '../../src/shared/messages.ts';
 
 /** The rooms of somebody who has one, which stands at `head`; what is told of it is noted. */
 function world() {

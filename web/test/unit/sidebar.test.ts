@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { arrange, type Layout, moveRooms, RECENT_DMS, unreadCount, type View } from '../../src/model/sidebar.ts';
-import type { Room } from '../../src/shared/news.ts';
+import type { Room } from '../../src/shared/messages.ts';
 
 const room = (id: string, more: Partial<Room> = {}): Room =>
   ({ id, head: 1, read: 1, unread: 0, mentions: 0, active: 0, ...more }) as Room;

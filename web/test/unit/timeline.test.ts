@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { copyOfReply } from '../../src/model/reply-copy.ts';
 import { Timeline } from '../../src/model/timeline.ts';
-import type { EventJson } from '../../src/shared/news.ts';
+import type { EventJson } from '../../src/shared/messages.ts';
 
 const ANN = 'a';
 const BOB = 'b';

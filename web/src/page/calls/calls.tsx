@@ -2,7 +2,7 @@
 import './calls.css';
 import { Video } from 'lucide';
 import type { VNode } from 'preact';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { isWritable } from '../room/actions.ts';
 import { personOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';

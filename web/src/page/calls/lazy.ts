@@ -1,7 +1,7 @@
 // The call state that is always loaded. The components are loaded only if the company has enabled calls.
 import { effect, signal } from '@preact/signals';
 import type { GetCallSettingsResponseJson } from '../../gen/hansard/v1/call_pb.ts';
-import { isNotes, type Room } from '../../shared/news.ts';
+import { isNotes, type Room } from '../../shared/messages.ts';
 import { hasLevel3 } from '../server.ts';
 import { call, link } from '../session.ts';
 import { lazy } from '../ui/lazy.tsx';

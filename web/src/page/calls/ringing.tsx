@@ -3,7 +3,7 @@ import { X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { clusterNow } from '../../shared/clock.ts';
-import { isDm } from '../../shared/news.ts';
+import { isDm } from '../../shared/messages.ts';
 import { wantsQuiet } from '../notify.ts';
 import { showError } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';

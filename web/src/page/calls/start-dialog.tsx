@@ -4,7 +4,7 @@ import type { StartCallResponseJson } from '../../gen/hansard/v1/call_pb.ts';
 import { timeOf } from '../../model/time.ts';
 import { Refused } from '../../session/fault.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { isDm } from '../../shared/news.ts';
+import { isDm } from '../../shared/messages.ts';
 import { PersonSummary } from '../people.tsx';
 import { preferences, setPreferences } from '../preferences.ts';
 import { messageOf, openedRoom } from '../room/open-room.ts';

@@ -10,7 +10,7 @@ import { EmojiTab } from './emoji-tab.tsx';
 import { GroupsTab } from './groups-tab.tsx';
 import { PeopleTab } from './people-tab.tsx';
 
-export { OwnAvatar, RemoveAvatar } from './face.tsx';
+export { OwnAvatar, RemoveAvatar } from './avatar.tsx';
 
 await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 

@@ -1,6 +1,6 @@
 // Loads complete lists from `PersonService`.
 import type { CustomEmojiJson } from '../../gen/hansard/v1/person_pb.ts';
-import { cachedList } from '../remembered.ts';
+import { cachedList } from '../cached-list.ts';
 import { call } from '../session.ts';
 
 const PAGE = 1000;

@@ -14,7 +14,7 @@ import { nameOf } from '../ui/name.ts';
 import { Page } from '../ui/page.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { type Change, ContactRequest, changeContact } from './ask.tsx';
+import { type Change, ContactRequest, changeContact } from './contact-request.tsx';
 
 const MAX_PAGES = 20;
 

@@ -1,7 +1,7 @@
 // The attachments of unsent messages. The upload code is loaded when the first file is attached.
 import { effect, type Signal, signal } from '@preact/signals';
 import type { Fault } from '../../session/fault.ts';
-import type { SentFile } from '../../shared/news.ts';
+import type { SentFile } from '../../shared/messages.ts';
 import { showError } from '../room/actions.ts';
 import { me } from '../session.ts';
 

@@ -3,7 +3,7 @@ import { Download, File, ShieldAlert, ShieldQuestionMark } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { formatSize } from '../../model/size.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { showError } from '../room/actions.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { Icon } from '../ui/icon.tsx';

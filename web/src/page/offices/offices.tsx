@@ -5,7 +5,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import type { EventJson, Room } from '../../shared/news.ts';
+import type { EventJson, Room } from '../../shared/messages.ts';
 import { MAX_KEPT } from '../../shared/provisional.ts';
 import { panel } from '../panel/open.ts';
 import { showError } from '../room/actions.ts';

@@ -11,9 +11,9 @@ import { Icon } from '../ui/icon.tsx';
 import { Page } from '../ui/page.tsx';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
+import { nodesOf, type Problem, problemsOf } from './problems.ts';
 import { Storage } from './storage.tsx';
 import { serviceProblems } from './waiting.ts';
-import { nodesOf, type Problem, problemsOf } from './worries.ts';
 
 const POLL_MS = 3000;
 

@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ZoneJson } from '../../gen/hansard/v1/person_pb.ts';
 import { generateId } from '../../shared/id.ts';
-import { loadApprovalRequests } from '../acts.ts';
+import { loadApprovalRequests } from '../approvals.ts';
 import { preferences, setPreferences } from '../preferences.ts';
 import { messageOf } from '../room/open-room.ts';
 import { generateSecret } from '../secret.ts';

@@ -10,7 +10,7 @@ import { personOf, request } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { SuspendDialog } from './cut-off.tsx';
+import { SuspendDialog } from './suspend.tsx';
 import { readStopped, stopped } from './waiting.ts';
 
 export function Stopped(): VNode | null {

@@ -9,11 +9,17 @@ import { statesOf } from '../../model/workers.ts';
 import { isRetryable, Refused } from '../../session/fault.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { SLOW_POLL_MS, whileActive } from '../activity.ts';
-import { approvalRequests, contactRequests, loadApprovalRequests, loadContactRequests, pendingCount } from '../acts.ts';
+import {
+  approvalRequests,
+  contactRequests,
+  loadApprovalRequests,
+  loadContactRequests,
+  pendingCount,
+} from '../approvals.ts';
 import { route } from '../route.ts';
 import { isOfficer, isOperator } from '../server.ts';
 import { call, callOnce, me } from '../session.ts';
-import { type Problem, problemsOf } from './worries.ts';
+import { type Problem, problemsOf } from './problems.ts';
 
 const POLL_MS = 60_000;
 const MAX_PAGES = 20;

@@ -4,10 +4,16 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ReviewBacklogJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import type { CheckPolicyResponseJson, EndingRuleJson, GetPolicyResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
-import { parsePolicy } from '../../model/book.ts';
+import { parsePolicy } from '../../model/policy.ts';
 import { shortDateTimeOf } from '../../model/time.ts';
-import { approvalRequests, contactRequests, loadApprovalRequests, loadContactRequests, pendingCount } from '../acts.ts';
-import { ContactRequest, changeContact } from '../contacts/ask.tsx';
+import {
+  approvalRequests,
+  contactRequests,
+  loadApprovalRequests,
+  loadContactRequests,
+  pendingCount,
+} from '../approvals.ts';
+import { ContactRequest, changeContact } from '../contacts/contact-request.tsx';
 import { showError } from '../room/actions.ts';
 import { isOfficer, isOperator } from '../server.ts';
 import { call, personOf } from '../session.ts';
@@ -16,13 +22,13 @@ import { nameOf } from '../ui/name.ts';
 import { Page } from '../ui/page.tsx';
 import { Empty } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { ApprovalRequests } from './acts.tsx';
+import { ApprovalRequests } from './approvals.tsx';
 import { Health } from './cluster.tsx';
+import type { Problem } from './problems.ts';
 import { Stopped } from './stopped.tsx';
 import { Unreviewed } from './unreviewed.tsx';
 import { backlog, pollAudited, problems, quarantinedFiles, readHealth, workers } from './waiting.ts';
 import { missingWorkers, Workers } from './workers.tsx';
-import type { Problem } from './worries.ts';
 
 /** The maximum number of files listed here. The quarantine page lists all of them. */
 const MAX_FILES = 5;

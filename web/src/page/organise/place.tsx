@@ -3,7 +3,7 @@ import { Bell, BellOff, CheckCheck, LogOut, Plus } from 'lucide';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { defaultSection, FAVOURITES, isHighlighted, sectionOf } from '../../model/sidebar.ts';
-import type { Room } from '../../shared/news.ts';
+import type { Room } from '../../shared/messages.ts';
 import { notifyOf } from '../notify.ts';
 import { preferences } from '../preferences.ts';
 import { showError } from '../room/actions.ts';

@@ -5,7 +5,7 @@ import { useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';
 import { FAVOURITES, moveRooms, type Section, sectionOf } from '../../model/sidebar.ts';
 import { generateId } from '../../shared/id.ts';
-import type { Room } from '../../shared/news.ts';
+import type { Room } from '../../shared/messages.ts';
 import { preferences, setPreferences } from '../preferences.ts';
 import { showError } from '../room/actions.ts';
 import { RoomIcon, roomsByTitle, titleOf } from '../room/title.tsx';

@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoleJson } from '../../gen/hansard/v1/event_pb.ts';
 import type { ListMembersResponseJson, MemberJson, RoomNotifyJson } from '../../gen/hansard/v1/room_pb.ts';
-import { isNotes, mayInvite, type Room } from '../../shared/news.ts';
+import { isNotes, mayInvite, type Room } from '../../shared/messages.ts';
 import { notifyOf } from '../notify.ts';
 import { Home } from '../offices/lazy.ts';
 import { MAX_PEERS } from '../organise/new-message.tsx';

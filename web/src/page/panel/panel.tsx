@@ -2,7 +2,7 @@
 import { X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { isDm } from '../../shared/news.ts';
+import { isDm } from '../../shared/messages.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { RoomTitle } from '../room/title.tsx';
 import { closeOnBack } from '../route.ts';

@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ListPinsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import { captionOf } from '../../model/files.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { isWritable, showError } from '../room/actions.ts';
 import { mentionedIn } from '../room/members.ts';
 import type { OpenRoom } from '../room/open-room.ts';

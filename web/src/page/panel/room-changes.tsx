@@ -1,7 +1,7 @@
 // Room settings that affect all members. Each change explains its consequences before it is made.
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Room } from '../../shared/news.ts';
+import type { Room } from '../../shared/messages.ts';
 import { showError } from '../room/actions.ts';
 import { refuseTakenName } from '../room-name.ts';
 import { request } from '../session.ts';

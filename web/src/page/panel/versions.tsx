@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListHistoryResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { call } from '../session.ts';
 import { Empty, Loading } from '../ui/states.tsx';

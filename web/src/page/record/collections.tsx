@@ -17,13 +17,13 @@ import { MenuItem, Popup } from '../ui/popup.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
+import { WithAuditedAccess } from './audited-access.tsx';
 import { NoteFields, readCollections, tagsOf } from './collect.tsx';
-import { ExportCollection } from './hand-over.tsx';
+import { ConversationName } from './conversations.tsx';
+import { ExportCollection } from './export.tsx';
 import { Head } from './head.tsx';
-import { WithAuditedAccess } from './look.tsx';
 import { prefetchPeople, readAll } from './pages.ts';
 import { otherTextOf, Readers, Released, Scheduled, TextKind } from './readers.tsx';
-import { ConversationName } from './talks.tsx';
 import { zonedMoment } from './zoned.ts';
 
 export function Collections(): VNode {

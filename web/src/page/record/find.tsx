@@ -11,10 +11,10 @@ import { nameOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
 import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
+import { type AuditSearch, auditSearch, clearAuditSearch, find, findMore } from './audit-search.ts';
 import { Collect, MAX_COLLECTED } from './collect.tsx';
-import { type AuditSearch, auditSearch, clearAuditSearch, find, findMore } from './finding.ts';
+import { conversationName } from './conversation-name.ts';
 import { otherTextOf, TextKind } from './readers.tsx';
-import { conversationName } from './talk-name.ts';
 import { zonedMoment } from './zoned.ts';
 
 /** A search without terms returns no excerpt, so this many leading characters are shown instead. */

@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CaseJson, ExtentJson, HoldJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { dateOf } from '../../model/time.ts';
-import { loadApprovalRequests } from '../acts.ts';
+import { loadApprovalRequests } from '../approvals.ts';
 import { showError } from '../room/actions.ts';
 import { personOf, request } from '../session.ts';
 import { FormDialog, validationError } from '../ui/form-dialog.tsx';

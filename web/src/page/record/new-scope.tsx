@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ExtentJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { loadApprovalRequests } from '../acts.ts';
+import { loadApprovalRequests } from '../approvals.ts';
 import { personOf, request } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { FormDialog, validationError } from '../ui/form-dialog.tsx';

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ListTalkResponseJson, LookJson, NameChangeJson } from '../../gen/hansard/v1/audit_pb.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { showError } from '../room/actions.ts';
 import { call, personOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';

@@ -1,7 +1,7 @@
 // Loads a conversation for an auditor as it was at a given time, starting from the newest entry.
 import { useEffect, useState } from 'preact/hooks';
 import type { ListTalkResponseJson, LookJson, ParticipantJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
-import type { GapJson } from '../../shared/news.ts';
+import type { GapJson } from '../../shared/messages.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call } from '../session.ts';
 import { prefetchPeople } from './pages.ts';

@@ -7,17 +7,17 @@ import { route } from '../route.ts';
 import { isOfficer } from '../server.ts';
 import { Page } from '../ui/page.tsx';
 import { loadTranslations, t } from '../words.ts';
+import { AuditEvents } from './audit-events.tsx';
 import { Cases } from './cases.tsx';
 import { Collections } from './collections.tsx';
+import { Conversation } from './conversation.tsx';
+import { Conversations } from './conversations.tsx';
 import { Holds } from './holds.tsx';
-import { Retention } from './keeping.tsx';
-import { AuditEvents } from './looks.tsx';
 import { NoticePage } from './notice-page.tsx';
 import { Proofs } from './proofs.tsx';
 import { Quarantine } from './quarantine.tsx';
+import { Retention } from './retention.tsx';
 import { Reviews } from './reviews.tsx';
-import { Conversation } from './talk.tsx';
-import { Conversations } from './talks.tsx';
 
 await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 

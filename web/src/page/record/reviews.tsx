@@ -15,8 +15,8 @@ import { nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
+import { WithAuditedAccess } from './audited-access.tsx';
 import { RoomName } from './extent.tsx';
-import { WithAuditedAccess } from './look.tsx';
 import { prefetchPeople } from './pages.ts';
 import { zonedMoment } from './zoned.ts';
 

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { captionOf } from '../../model/files.ts';
 import { copiedReply } from '../../model/reply-copy.ts';
 import type { Entry } from '../../model/timeline.ts';
-import type { EventJson, Unsent } from '../../shared/news.ts';
+import type { EventJson, Unsent } from '../../shared/messages.ts';
 import { dropUnsent } from '../../shared/store.ts';
 import { addToDraft, editKey, putDraft } from '../drafts.ts';
 import { attachAgain } from '../files/attached.ts';

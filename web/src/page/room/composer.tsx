@@ -22,7 +22,7 @@ import { edit, isWritable, mayPostIn } from './actions.ts';
 import { useCompletion } from './completion.tsx';
 import { readMembers } from './members.ts';
 import type { OpenRoom } from './open-room.ts';
-import { sendDraft, sendEdit, trimmed } from './saying.ts';
+import { sendDraft, sendEdit, trimmed } from './sending.ts';
 import { RoomTitle } from './title.tsx';
 
 export function Composer({ open }: { open: OpenRoom }): VNode {

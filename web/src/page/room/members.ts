@@ -9,7 +9,7 @@ import {
   type PickedMention,
 } from '../../model/mentions.ts';
 import { copiedReply } from '../../model/reply-copy.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { groupsOf, namedGroups, readGroups } from '../groups.ts';
 import { hasLevel2 } from '../server.ts';
 import { call, loadPeople, me, personOf, roomOf } from '../session.ts';

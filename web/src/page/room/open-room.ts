@@ -9,7 +9,7 @@ import type {
 import { sentence } from '../../model/text.ts';
 import { type Entry, indexIn, Timeline } from '../../model/timeline.ts';
 import { type Fault, Refused } from '../../session/fault.ts';
-import type { EventJson, GapJson } from '../../shared/news.ts';
+import type { EventJson, GapJson } from '../../shared/messages.ts';
 import { readHistory, saveHistory } from '../../shared/store.ts';
 import { panel } from '../panel/open.ts';
 import { checkForNewRelease, isChunkLoadError } from '../release.ts';

@@ -3,7 +3,7 @@
 import { computed } from '@preact/signals';
 import { Archive, Hash, Lock, StickyNote, Users } from 'lucide';
 import type { VNode } from 'preact';
-import { isNotes, type Room } from '../../shared/news.ts';
+import { isNotes, type Room } from '../../shared/messages.ts';
 import { personOf, roomOf, rooms } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';

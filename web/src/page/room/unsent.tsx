@@ -13,8 +13,8 @@ import {
 } from 'lucide';
 import type { VNode } from 'preact';
 import { CONFIRM, HELD } from '../../session/fault.ts';
-import type { Unsent } from '../../shared/news.ts';
-import { blockedPerson, isPolicyBlock } from '../parted.ts';
+import type { Unsent } from '../../shared/messages.ts';
+import { blockedPerson, isPolicyBlock } from '../blocked.ts';
 import { me, roomOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { diffLines } from '../../model/changes.ts';
+import { diffLines } from '../../model/diff.ts';
 import { t } from '../words.ts';
 
 /** The number of context lines shown around a change. */

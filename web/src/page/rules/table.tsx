@@ -12,7 +12,7 @@ import {
   type Verdict,
   ZONES,
   type Zone,
-} from '../../model/book.ts';
+} from '../../model/policy.ts';
 import { findPeople } from '../directory.ts';
 import { readGroups } from '../groups.ts';
 import { call } from '../session.ts';

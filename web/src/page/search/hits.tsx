@@ -6,7 +6,7 @@ import type { SearchHitJson } from '../../gen/hansard/v1/search_pb.ts';
 import { captionOf } from '../../model/files.ts';
 import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import type { Room } from '../../shared/news.ts';
+import type { Room } from '../../shared/messages.ts';
 import { cameFrom } from '../came-from.ts';
 import { titleOf } from '../room/title.tsx';
 import { roomOf } from '../session.ts';
@@ -15,7 +15,7 @@ import { Icon } from '../ui/icon.tsx';
 import { focusNext } from '../ui/keys.ts';
 import { stripBidi } from '../ui/name.ts';
 import { t } from '../words.ts';
-import { opened } from './found.ts';
+import { opened } from './results.ts';
 
 /** A search without terms returns no excerpt, so this many leading characters are shown instead. */
 const MAX_PREVIEW_LENGTH = 240;

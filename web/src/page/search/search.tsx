@@ -11,8 +11,8 @@ import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { Filters } from './filters.tsx';
-import { loadMoreResults, runSearch, type SearchResults, searchResults } from './found.ts';
 import { Hits } from './hits.tsx';
+import { loadMoreResults, runSearch, type SearchResults, searchResults } from './results.ts';
 import { useSuggestions } from './suggest.tsx';
 
 /** The debounce delay while typing. */

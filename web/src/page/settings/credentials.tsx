@@ -7,7 +7,7 @@ import { hasPasskeys } from '../passkey.ts';
 import { showError } from '../room/actions.ts';
 import { canGenerateSecrets } from '../secret.ts';
 import { call, loadOffices, request, signOut } from '../session.ts';
-import { post, readSignInMethods, type SignInMethods } from '../ways.ts';
+import { post, readSignInMethods, type SignInMethods } from '../sign-in-methods.ts';
 import { t } from '../words.ts';
 import { NewPasskey } from './new-passkey.tsx';
 import { NewToken } from './new-token.tsx';

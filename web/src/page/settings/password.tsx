@@ -2,9 +2,9 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { messageOf } from '../room/open-room.ts';
 import { loadOffices } from '../session.ts';
+import { post } from '../sign-in-methods.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { showToast } from '../ui/toast.tsx';
-import { post } from '../ways.ts';
 import { t } from '../words.ts';
 
 const MIN_PASSWORD_LENGTH = 10;

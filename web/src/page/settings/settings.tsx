@@ -2,10 +2,10 @@ import type { VNode } from 'preact';
 import { account, hasAccounts } from '../server.ts';
 import { Page } from '../ui/page.tsx';
 import { t } from '../words.ts';
+import { Appearance, Notifications } from './appearance.tsx';
 import { Bots } from './bots.tsx';
 import { Credentials } from './credentials.tsx';
 import { Emails } from './emails.tsx';
-import { Appearance, Notifications } from './look.tsx';
 import { Profile } from './profile.tsx';
 
 export function Settings(): VNode {

@@ -16,7 +16,7 @@ import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { needsAttention } from '../../model/sidebar.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import { approvalRequests, contactRequests, pendingCount } from '../acts.ts';
+import { approvalRequests, contactRequests, pendingCount } from '../approvals.ts';
 import { canNotify, needsHomeScreen } from '../notify.ts';
 import { organise } from '../organise/open.ts';
 import { availabilityOf } from '../people.tsx';

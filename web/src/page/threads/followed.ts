@@ -2,7 +2,7 @@
 import { useSignalEffect } from '@preact/signals';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { FollowedThreadJson, ListFollowedThreadsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, erased, isErased, threadChanges, unreadInInbox, unwatch, type Watcher, watch } from '../session.ts';
 

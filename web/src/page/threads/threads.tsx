@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 import type { FollowedThreadJson } from '../../gen/hansard/v1/message_pb.ts';
 import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { showError } from '../room/actions.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { navigate, queryParams } from '../route.ts';

@@ -1,7 +1,7 @@
 // A single line for consecutive joins and invitations.
 
 import type { VNode } from 'preact';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { personOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 import { language, t } from '../words.ts';

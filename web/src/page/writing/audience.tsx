@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { mayInvite } from '../../shared/news.ts';
+import { mayInvite } from '../../shared/messages.ts';
 import type { DraftContent } from '../drafts.ts';
 import { groupSize } from '../groups.ts';
 import { isNonMember, membersOf, mentionsIn } from '../room/members.ts';

@@ -3,14 +3,14 @@
 import type { CommitJson, RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { parseReminder } from '../../model/commands.ts';
 import { clusterNow } from '../../shared/clock.ts';
-import { isDm, isNotes, mayInvite, type Room } from '../../shared/news.ts';
+import { isDm, isNotes, mayInvite, type Room } from '../../shared/messages.ts';
 import { mayCall, startingCall } from '../calls/lazy.ts';
 import { addToDraft, type DraftContent, draftOf, dropDraft } from '../drafts.ts';
 import { notifyOf } from '../notify.ts';
 import { panel } from '../panel/open.ts';
 import { showError } from '../room/actions.ts';
 import type { Suggestion } from '../room/completion.tsx';
-import { SEND } from '../room/saying.ts';
+import { SEND } from '../room/sending.ts';
 import { namesOf } from '../room/title.tsx';
 import { navigate, route } from '../route.ts';
 import { save } from '../saved.ts';

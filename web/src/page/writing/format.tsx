@@ -22,7 +22,7 @@ import { asBlock, linkTo, nextItem, type Replacement, toggleLines, toggleMark } 
 import { safeLink } from '../../model/inline.ts';
 import { MAX_TEXT_BYTES } from '../../model/text.ts';
 import { drafted, draftOf, externalChanges } from '../drafts.ts';
-import { trimmed } from '../room/saying.ts';
+import { trimmed } from '../room/sending.ts';
 import { shortcuts } from '../shortcuts.ts';
 import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';

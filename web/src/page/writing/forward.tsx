@@ -14,7 +14,7 @@ import { addToDraft, dropDraft, endDraft } from '../drafts.ts';
 import { attach } from '../files/attached.ts';
 import { mayPostIn } from '../room/actions.ts';
 import { mentionsIn, readMembers } from '../room/members.ts';
-import { SEND } from '../room/saying.ts';
+import { SEND } from '../room/sending.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { navigate } from '../route.ts';
 import { link, me, personOf, refresh, request, roomOf, rooms, send, unsent } from '../session.ts';

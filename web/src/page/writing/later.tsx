@@ -11,7 +11,7 @@ import { clusterNow } from '../../shared/clock.ts';
 import { draftOf, dropDraft } from '../drafts.ts';
 import { attachedTo } from '../files/attached.ts';
 import { mentionsIn, pickedIn, readMembers } from '../room/members.ts';
-import { trimmed } from '../room/saying.ts';
+import { trimmed } from '../room/sending.ts';
 import { hasLevel3 } from '../server.ts';
 import { personOf, roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';

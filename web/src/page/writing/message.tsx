@@ -8,7 +8,7 @@ import { copiedReply } from '../../model/reply-copy.ts';
 import { plainText } from '../../model/text.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
-import type { Unsent } from '../../shared/news.ts';
+import type { Unsent } from '../../shared/messages.ts';
 import { isWritable, mayPostIn, showError } from '../room/actions.ts';
 import { openedRoom } from '../room/open-room.ts';
 import { hasLevel3 } from '../server.ts';

@@ -8,7 +8,7 @@ import { plainText } from '../../model/text.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { availabilityOf, useLocalTime } from '../people.tsx';
 import type { OpenRoom } from '../room/open-room.ts';
-import { SEND } from '../room/saying.ts';
+import { SEND } from '../room/sending.ts';
 import { callOnce, me, personOf, send, unsent } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';

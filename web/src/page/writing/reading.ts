@@ -1,7 +1,7 @@
 // Loading helpers for the writing tools: complete lists, and data that a room's events keep current.
 import { useEffect, useState } from 'preact/hooks';
 import type { ListThreadResponseJson } from '../../gen/hansard/v1/message_pb.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, roomOf, unwatch, type Watcher, watch } from '../session.ts';
 

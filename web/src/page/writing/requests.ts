@@ -5,7 +5,7 @@ import { useEffect } from 'preact/hooks';
 import type { AcknowledgementRequestJson } from '../../gen/hansard/v1/acknowledgement_pb.ts';
 import { type Requests, withEvent } from '../../model/acknowledgements.ts';
 import type { Entry } from '../../model/timeline.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { hasLevel3 } from '../server.ts';
 import { me, rooms, roomsKnown, unacknowledgedChanges } from '../session.ts';
 import { unacknowledgedCount } from './lazy.ts';

@@ -10,7 +10,7 @@ import { t } from '../words.ts';
 import { askAboutMentions } from './audience.tsx';
 import { askAboutCommand, runCommand } from './commands.tsx';
 import { showDialog } from './dialogs.tsx';
-import { linkableRooms } from './room-offers.tsx';
+import { linkableRooms } from './room-suggestions.tsx';
 import { AmbiguousNamesForm, type Guess, guessNames, lookUpNames, mentionOf } from './short-names.tsx';
 
 const SHRUG = '¯\\_(ツ)_/¯';

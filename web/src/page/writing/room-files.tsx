@@ -3,7 +3,7 @@ import type { VNode } from 'preact';
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ListFilesResponseJson } from '../../gen/hansard/v1/message_pb.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import type { EventJson } from '../../shared/news.ts';
+import type { EventJson } from '../../shared/messages.ts';
 import { Files } from '../files/lazy.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call } from '../session.ts';

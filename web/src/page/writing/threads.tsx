@@ -4,7 +4,7 @@ import { CornerDownRight, MessageSquareReply, X } from 'lucide';
 import type { VNode } from 'preact';
 import { plainText } from '../../model/text.ts';
 import type { Entry } from '../../model/timeline.ts';
-import { isDm } from '../../shared/news.ts';
+import { isDm } from '../../shared/messages.ts';
 import { drafted, draftOf, externalChanges, putDraft } from '../drafts.ts';
 import { panel } from '../panel/open.ts';
 import { mayPostIn, showThread } from '../room/actions.ts';

@@ -19,7 +19,7 @@ export { ReactorsTip, showReactors } from './reactors.tsx';
 export { FollowRequests, requestAt } from './requests.ts';
 export { review } from './review.tsx';
 export { RoomFiles } from './room-files.tsx';
-export { roomSuggestions } from './room-offers.tsx';
+export { roomSuggestions } from './room-suggestions.tsx';
 export { AlsoToRoom, InReplyTo, NewReplies, NewReplyCount, ThreadLink } from './threads.tsx';
 
 await loadTranslations(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));

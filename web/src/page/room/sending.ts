@@ -2,7 +2,7 @@
 
 import { movePicked, type PickedMention } from '../../model/mentions.ts';
 import { copyOfReply } from '../../model/reply-copy.ts';
-import type { SentFile } from '../../shared/news.ts';
+import type { SentFile } from '../../shared/messages.ts';
 import { type DraftContent, draftOf, editKey, endDraft, setDraft } from '../drafts.ts';
 import { link, send } from '../session.ts';
 import { showToast } from '../ui/toast.tsx';

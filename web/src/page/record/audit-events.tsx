@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListDeedsResponseJson, RecordDeedJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { withNames, withoutRepeats } from '../../model/deeds.ts';
+import { withNames, withoutRepeats } from '../../model/audit-events.ts';
 import { showError } from '../room/actions.ts';
 import { call, personOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';

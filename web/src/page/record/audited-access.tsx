@@ -8,7 +8,7 @@ import { showError } from '../room/actions.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
-import { clearAuditSearch } from './finding.ts';
+import { clearAuditSearch } from './audit-search.ts';
 import { readAll } from './pages.ts';
 
 const currentAccess = signal<LookJson | undefined>(undefined);

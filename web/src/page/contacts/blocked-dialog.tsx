@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ExplainPolicyResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
-import { blockedPerson } from '../parted.ts';
+import { blockedPerson } from '../blocked.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, personOf, request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RetentionJson, SetRetentionResponseJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { loadApprovalRequests } from '../acts.ts';
+import { loadApprovalRequests } from '../approvals.ts';
 import { groupName, readGroups } from '../groups.ts';
 import { showError } from '../room/actions.ts';
 import { request } from '../session.ts';

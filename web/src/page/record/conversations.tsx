@@ -8,11 +8,11 @@ import { messageOf } from '../room/open-room.ts';
 import { RoomIcon } from '../room/title.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
+import { auditSearch } from './audit-search.ts';
+import { WithAuditedAccess } from './audited-access.tsx';
+import { conversationName } from './conversation-name.ts';
 import { AuditSearchForm, AuditSearchResults } from './find.tsx';
-import { auditSearch } from './finding.ts';
-import { WithAuditedAccess } from './look.tsx';
 import { prefetchPeople, readAll } from './pages.ts';
-import { conversationName } from './talk-name.ts';
 
 export function Conversations(): VNode {
   return <WithAuditedAccess>{look => <List look={look} />}</WithAuditedAccess>;

@@ -6,7 +6,7 @@ import type { ActJson, DeedJson } from '../../gen/hansard/v1/account_pb.ts';
 import type { GetClusterStatusResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import { lastContact } from '../../model/offices.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
-import { approvalRequests, loadApprovalRequests } from '../acts.ts';
+import { approvalRequests, loadApprovalRequests } from '../approvals.ts';
 import { officeName } from '../offices/place.ts';
 import { showError } from '../room/actions.ts';
 import { hasRecord, isOfficer, isOperator } from '../server.ts';

@@ -4,17 +4,17 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { LookJson, ScopedRoomJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { dayNumber, dayOf } from '../../model/time.ts';
-import type { GapJson } from '../../shared/news.ts';
+import type { GapJson } from '../../shared/messages.ts';
 import { navigate, queryParams } from '../route.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
+import { WithAuditedAccess } from './audited-access.tsx';
+import { conversationName } from './conversation-name.ts';
+import { findConversation } from './conversations.tsx';
 import { EntryLine } from './entry.tsx';
-import { WithAuditedAccess } from './look.tsx';
 import { type Reading, useConversation, type View } from './reading.ts';
-import { conversationName } from './talk-name.ts';
-import { findConversation } from './talks.tsx';
 import { zonedMoment } from './zoned.ts';
 
 /** Matches if there is space for the member list beside the conversation. */
