@@ -1,4 +1,4 @@
-//! Exit codes, and which error leads to which. The numbers are part of the interface: scripts rely on them.
+//! Exit codes, and the mapping from errors to codes. The numbers are a stable interface, because scripts rely on them.
 
 use std::process::ExitCode;
 
@@ -20,35 +20,35 @@ Exit codes:
   7   no router is reachable
   99  a load test missed a threshold";
 
-/// gRPC's code for what does not exist.
+/// The gRPC status code `NOT_FOUND`.
 const NOT_FOUND: i32 = 5;
 
-/// How a command ended; the discriminant is the process's exit code.
+/// The result of a command. The discriminant is the process's exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Exit {
-    /// Done.
+    /// The command succeeded.
     Ok = 0,
-    /// Something went wrong here.
+    /// A local error, such as an unreadable file, a bad configuration or a bug.
     Error = 1,
-    /// The command line makes no sense.
+    /// The command line is invalid.
     Usage = 2,
-    /// It was not done and will not be.
+    /// The request was refused. Nothing was done, and a retry gives the same result.
     Refused = 3,
-    /// It may have been done.
+    /// The outcome is unknown: the operation may have succeeded.
     Unknown = 4,
-    /// The token does not count.
+    /// The token is missing, invalid, expired or revoked.
     NotAdmitted = 5,
-    /// There is no such thing.
+    /// The room, user, node or shard does not exist.
     NotFound = 6,
-    /// No router answers.
+    /// No router is reachable.
     Unreachable = 7,
-    /// A load test broke a promise or a threshold.
+    /// A load test violated a guarantee or missed a threshold.
     Threshold = 99,
 }
 
 impl Exit {
-    /// What an error means for the exit code.
+    /// Returns the exit code for an error.
     pub(crate) fn of(error: &anyhow::Error) -> Self {
         if let Some(failure) = error.downcast_ref::<Failure>() {
             return failure.exit;
@@ -83,7 +83,7 @@ impl From<Exit> for ExitCode {
     }
 }
 
-/// An error with an exit code of its own.
+/// An error that carries its own exit code.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub(crate) struct Failure {
@@ -92,17 +92,17 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    /// The command line makes no sense.
+    /// Creates an error for an invalid command line.
     pub(crate) fn usage(message: impl Into<String>) -> Self {
         Self { exit: Exit::Usage, message: message.into() }
     }
 
-    /// The request was refused, and repeating it gives the same answer.
+    /// Creates an error for a refused request, which a retry would not change.
     pub(crate) fn refused(message: impl Into<String>) -> Self {
         Self { exit: Exit::Refused, message: message.into() }
     }
 
-    /// There is no such thing.
+    /// Creates an error for something that does not exist.
     pub(crate) fn not_found(message: impl Into<String>) -> Self {
         Self { exit: Exit::NotFound, message: message.into() }
     }
@@ -115,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn errors_end_with_the_documented_codes() {
+    fn errors_map_to_documented_exit_codes() {
         let of = |error: anyhow::Error| Exit::of(&error) as u8;
         let detail = |code| Box::new(Detail { code, ..Detail::default() });
         assert_eq!(of(anyhow::anyhow!("x")), 1);

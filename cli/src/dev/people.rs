@@ -1,5 +1,5 @@
-//! The people of a development cluster: alice, who may operate it, bob, others for its sign-in page, and whoever is
-//! asked for.
+//! The users of a development cluster: the operator alice, bob, the other demo users on the sign-in page, and any user
+//! named in `hansard dev env`.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -18,18 +18,19 @@ use crate::os::files;
 use crate::output::print::shell_word;
 use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 
-/// Who gets a token at every start, and whether they are operators.
+/// The users who get a token at every start, and whether each is an operator.
 const PEOPLE: [(&str, bool); 2] = [(OPERATOR, true), ("bob", false)];
-/// As whom everybody may sign in by a browser.
+/// The demo users that the sign-in page offers to every visitor.
 pub(super) const DEMO: [&str; 5] = [OPERATOR, "bob", "carol", "dave", "erin"];
-/// Who may operate the cluster.
+/// The cluster's operator.
 const OPERATOR: &str = "alice";
-/// How long those tokens hold.
+/// The lifetime of the issued tokens.
 const TTL: Duration = Duration::from_secs(30 * 86_400);
-/// How long somebody new waits for the cluster to hear of them.
+/// The timeout for registering a new user with the cluster.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// Makes the signing key and the JWKS on the first start, and new tokens on each; they are kept beside the key.
+/// Issues new tokens for the default users, and stores them next to the signing key. Creates the key at the first
+/// start, and writes its JWKS.
 pub(super) fn issue_tokens(layout: &Layout) -> Result<BTreeMap<String, String>> {
     let key = SigningKey::load_or_create(&layout.signing_key())?;
     files::write(&layout.jwks(), &serde_json::to_vec_pretty(&key.jwks())?)?;
@@ -49,20 +50,22 @@ pub(super) fn issue_tokens(layout: &Layout) -> Result<BTreeMap<String, String>> 
     Ok(tokens)
 }
 
-/// A token of the operator's that opens trunks.
+/// Issues an operator token that may open trunks.
 pub(super) fn issue_trunk_token(layout: &Layout) -> Result<String> {
     let grant =
         Grant { issuer: DEV_ISSUER, audience: AUDIENCE, subject: OPERATOR, operator: true, trunk: true, ttl: TTL };
     Ok(issue(&SigningKey::load(&layout.signing_key())?, &grant, now_s())?.text)
 }
 
-/// Who has a token from the start.
+/// Returns the names of the users who get a token at startup.
 fn names() -> impl Iterator<Item = &'static str> {
     PEOPLE.iter().map(|(name, _)| *name)
 }
 
-/// Shell lines that set a person's routers and token, and the way to this program where the shell does not know it.
-/// Everybody has all routers, but not the same one first; in an office only its own. Who has no token yet gets one now.
+/// Returns shell commands that set a user's routers and token, and extend `PATH` if this program is not on it. Issues a
+/// token if the user has none.
+///
+/// Each user gets all routers, with a different one first. A user in an office gets only that office's router.
 pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>) -> Result<String> {
     let layout = Layout::new(data);
     let ports = std::fs::read(layout.ports()).map_err(|_| {
@@ -76,7 +79,7 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
         Some(office) => routers(&ports, office).into_iter().take(1).collect(),
         None => routers(&ports, names().position(|name| name == person).unwrap_or(0)),
     };
-    // A name with a slash is no file's.
+    // A name that contains a slash cannot be a token file's name.
     let kept = if person.contains('/') { None } else { text::read(&layout.token(person)).ok() };
     let token = match kept {
         Some(token) => token,
@@ -90,8 +93,8 @@ pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>)
     Ok(lines)
 }
 
-/// The number of the office in which somebody sits: the one that is asked for, or their own, or the first. Operators
-/// sit anywhere, so that they are heard after a fire.
+/// Returns the index of the user's office: the requested office, or else the user's own, or else the first. Operators
+/// get no office by default, so that they can still connect after an office is destroyed.
 fn office_of(layout: &Layout, person: &str, asked: Option<&str>) -> Result<Option<usize>> {
     match (layout.offices().exists(), asked) {
         (false, Some(_)) => Err(Failure::usage("this cluster was created without --offices").into()),
@@ -102,13 +105,14 @@ fn office_of(layout: &Layout, person: &str, asked: Option<&str>) -> Result<Optio
     }
 }
 
-/// A token for somebody else, who is known to the others from now on if the cluster runs, and else once they come.
+/// Issues a token for a user who has no token file. If the cluster is running, the user is registered now, so that
+/// others can find them. Otherwise that happens at their first sign-in.
 async fn admit(layout: &Layout, routers: &[String], person: &str) -> Result<String> {
     check_subject(person)?;
     let key = SigningKey::load(&layout.signing_key())?;
     let mut config = Config::new(routers, text::read(&layout.token(OPERATOR))?.trim());
     (config.connect_deadline, config.deadline, config.absent_deadline) = (PATIENCE, PATIENCE, Some(Duration::ZERO));
-    // In an office people become known by coming themselves, which makes it theirs.
+    // With offices, a user must be registered by their own first sign-in, because that assigns them to the office.
     if !layout.offices().exists()
         && let Ok(client) = Client::connect(config).await
         && client.find_person(person).await.is_err()
@@ -133,7 +137,7 @@ fn routers(ports: &Ports, first: usize) -> Vec<String> {
     urls.into_iter().map(|(_, url)| url).collect()
 }
 
-/// The directory of this program, if the shell would not find it by name.
+/// Returns the directory of this program, if it is not on `PATH`.
 pub(super) fn unknown_directory() -> Option<String> {
     let program = std::env::current_exe().ok()?;
     let directory = program.parent()?;
@@ -147,7 +151,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn each_person_gets_all_routers_their_own_first() {
+    async fn environment_lists_all_routers_with_users_own_first() {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         assert!(environment(directory.path(), "alice", None).await.unwrap_err().to_string().contains("--data"));
@@ -162,7 +166,7 @@ mod tests {
         };
         assert_eq!(set(&lines, "HANSARD_ROUTER="), "http://127.0.0.1:12,http://127.0.0.1:13,http://127.0.0.1:11");
         assert_eq!(set(&lines, "HANSARD_TOKEN="), tokens["bob"]);
-        // With a router, somebody new would be told to it.
+        // Remove the routers, because otherwise the test would connect to them to register the new user.
         std::fs::write(layout.ports(), "{}").unwrap();
         let carol = environment(directory.path(), "carol", None).await.unwrap();
         assert_eq!(set(&carol, "HANSARD_TOKEN=").split('.').count(), 3);

@@ -1,4 +1,4 @@
-//! The processes of a development cluster, and the settings files that they get.
+//! The processes of a development cluster, and their settings files.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -17,34 +17,34 @@ use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
 use crate::tools::key;
 
-/// Where routers stand without `--offices`, in turn. Nodes always stand in all three.
+/// The sites to which routers are assigned in turn without `--offices`. Nodes always use all three sites.
 const ROUTER_SITES: [&str; 2] = ["boston", "denver"];
-/// What each kind of process listens on.
+/// The listeners of a node and of a router.
 const NODE_PORTS: &[&str] = &["rpc", "metrics"];
 const ROUTER_PORTS: &[&str] = &["grpc", "ws", "metrics"];
 
-/// How long a router's clients get to go elsewhere; a person who types Ctrl-C waits for it.
+/// How long a stopping router gives its clients to move to another router. It is short, because Ctrl-C waits for it.
 const DRAIN_SECONDS: u64 = 2;
 
-/// The bounds of routers that are raised for load tests.
+/// The router limits that are raised for load tests.
 const LOAD_TEST_BOUNDS: [&str; 4] = ["rates.sessions", "cached_people", "cached_tokens", "presences"];
-/// Their value. It is twice a million, since caches forget half of what they hold at once, and since people come back
-/// before their old sessions have ended.
+/// The value of the raised limits. It is twice the target of a million users, because caches evict half of their
+/// entries at once, and because users reconnect before their old sessions have ended.
 const LOAD_TEST_BOUND: usize = 2_000_000;
 
-/// What the flags of `hansard dev` change in the settings.
+/// The settings that depend on the flags of `hansard dev`.
 pub(crate) struct Options {
     pub(crate) shards: usize,
-    /// Further lines of the routers' settings.
+    /// Extra lines for the routers' settings files.
     pub(crate) router_settings: Vec<String>,
-    /// Further lines of the nodes' settings.
+    /// Extra lines for the nodes' settings files.
     pub(crate) node_settings: Vec<String>,
     pub(crate) for_load_tests: bool,
-    /// The first node keeps an index for searches.
+    /// Whether the first node hosts a search index.
     pub(crate) search: bool,
-    /// What looks into files, as the setting `scan` has it; without it there are no files.
+    /// The virus scanner, as a value of the `scan` setting. `None` disables file attachments.
     pub(crate) scan: Option<String>,
-    /// Further settings of the push worker, which the first node runs; without them there is none.
+    /// Extra settings for the push worker, which the first node hosts. `None` disables the worker.
     pub(crate) push: Option<String>,
 }
 
@@ -54,13 +54,13 @@ pub(crate) struct Server {
     pub(crate) name: String,
     pub(crate) role: Role,
     pub(crate) site: &'static str,
-    /// A router at which people from outside the company sign in as well.
+    /// Whether this is a DMZ router, at which external users can also sign in.
     pub(crate) in_dmz: bool,
     ports: BTreeMap<String, u16>,
 }
 
 impl Server {
-    /// `host:port` of one of its listeners.
+    /// Returns the `host:port` of the named listener.
     pub(crate) fn address(&self, purpose: &str) -> String {
         format!("127.0.0.1:{}", self.ports.get(purpose).copied().unwrap_or(0))
     }
@@ -73,7 +73,7 @@ impl Server {
         format!("ws://{}/v1/connect", self.address("ws"))
     }
 
-    /// For browsers, which take what is on `localhost` for safe.
+    /// Returns the web client's URL. It uses `localhost`, which browsers treat as a secure context.
     pub(crate) fn page_url(&self) -> String {
         format!("http://localhost:{}", self.ports.get("ws").copied().unwrap_or(0))
     }
@@ -83,7 +83,7 @@ impl Server {
     }
 }
 
-/// All processes.
+/// All processes of the cluster, with their sites and ports.
 #[derive(Debug, Clone)]
 pub(crate) struct Plan {
     pub(crate) nodes: Vec<Server>,
@@ -92,12 +92,12 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    /// Names, places and free ports.
+    /// Assigns a name, a site and free ports to each process.
     pub(crate) fn make(layout: &Layout, nodes: usize, routers: usize) -> Result<Self> {
         Self::place(layout, nodes, routers, &ROUTER_SITES)
     }
 
-    /// Two nodes and a router in each office.
+    /// Plans a cluster with two nodes and one router in each office.
     pub(crate) fn of_offices(layout: &Layout) -> Result<Self> {
         Self::place(layout, 2 * OFFICES.len(), OFFICES.len(), &OFFICES)
     }
@@ -123,13 +123,13 @@ impl Plan {
         })
     }
 
-    /// Nodes, then routers.
+    /// Returns the nodes, followed by the routers.
     pub(crate) fn servers(&self) -> impl DoubleEndedIterator<Item = &Server> {
         self.nodes.iter().chain(&self.routers)
     }
 
-    /// Makes certificates, and the settings file of every process. The workers run beside the first node, or beside
-    /// that of each office, where `lines` are between offices.
+    /// Writes the certificate and settings file of every process. The first node hosts the workers. In a cluster with
+    /// offices, for which `links` is given, the first node of each office hosts them.
     pub(super) fn write(&self, layout: &Layout, ca: &Ca, options: &Options, lines: Option<&Lines>) -> Result<()> {
         let nodes: Vec<String> = self.nodes.iter().map(|node| node.address("rpc")).collect();
         ca.ensure(layout, WORKER, Role::Worker, None)?;
@@ -258,7 +258,8 @@ fn common_settings(layout: &Layout, server: &Server) -> String {
     text
 }
 
-/// JSON's numbers, strings and arrays of them are TOML's too.
+/// Appends a setting. The value is written as JSON, because JSON numbers, strings and arrays of them are also valid
+/// TOML.
 fn put(text: &mut String, key: &str, value: &(impl serde::Serialize + ?Sized)) {
     let value = serde_json::to_string(value).unwrap_or_default();
     // Writing into a string cannot fail.
@@ -274,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sites_go_round_and_settings_are_written() {
+    fn plan_assigns_sites_round_robin_and_writes_settings() {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();

@@ -1,4 +1,4 @@
-//! Which loopback ports the processes get. Ports are remembered, so that addresses survive a restart.
+//! Assigns loopback ports to the processes. The ports are saved, so that addresses survive a restart.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, TcpListener, UdpSocket};
@@ -8,24 +8,25 @@ use anyhow::{Context, Result, bail};
 use super::layout::Layout;
 use crate::os::files;
 
-/// Ports by process and purpose.
+/// Port numbers, keyed by process name and then by listener name.
 pub(crate) type Ports = BTreeMap<String, BTreeMap<String, u16>>;
 
-/// Keeps other clusters on this machine from picking a port at which its process does not listen yet, or any more. It
-/// holds the UDP port of the same number, which no server of ours needs, and which the kernel frees when `dev` ends.
+/// Prevents other clusters on this machine from picking a TCP port while its process is not listening. It binds the UDP
+/// port of the same number, which no Hansard server uses, and which the kernel frees when `hansard dev` exits.
 #[derive(Debug)]
 pub(crate) struct Reservation {
     _socket: UdpSocket,
 }
 
-/// The range to pick from lies below the kernel's own (32768 and up), out of which outgoing connections would take a
-/// port while its process is down.
+/// The start of the port range. The range lies below the kernel's ephemeral ports (32768 and up), so that no outgoing
+/// connection takes a port while its process is down.
 const FIRST: u16 = 20_000;
 const COUNT: u32 = 12_000;
-/// Clusters that are started side by side begin this far apart, so that each has its ports in a row.
+/// The distance between the first ports of clusters with consecutive process ids, so that each cluster gets a
+/// contiguous block.
 const APART: u32 = 24;
 
-/// Gives every wanted process and purpose a free port: the remembered one where that is free.
+/// Assigns a free port to each wanted listener, reusing the port of the last run if it is free.
 pub(crate) fn pick(layout: &Layout, wanted: &[(String, &'static [&'static str])]) -> Result<(Ports, Vec<Reservation>)> {
     let remembered: Ports = match std::fs::read(layout.ports()) {
         Ok(text) => serde_json::from_slice(&text)
@@ -67,13 +68,15 @@ fn pick_new(next: &mut u32, taken: &BTreeSet<u16>) -> Result<(u16, Reservation)>
 }
 
 fn reserve(port: u16) -> Option<Reservation> {
-    // The reservation comes first: to listen at another cluster's port, even for a moment, could fail its start.
+    // Reserve the port first, because listening on another cluster's port, even briefly, could make that cluster fail
+    // to start.
     let socket = UdpSocket::bind((Ipv4Addr::LOCALHOST, port)).ok()?;
     TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok()?;
     Some(Reservation { _socket: socket })
 }
 
-/// Tests of one process begin at the same port, so they take turns: else one takes what another has just let go of.
+/// Serialises tests that pick ports. All tests in a process start at the same port, so one test could otherwise take a
+/// port that another has just released.
 #[cfg(test)]
 pub(super) static TEST_TURN: std::sync::Mutex<()> = std::sync::Mutex::new(());
 
@@ -82,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ports_are_kept_unless_taken() {
+    fn previous_ports_are_reused_unless_taken() {
         let _turn = TEST_TURN.lock();
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
@@ -101,10 +104,10 @@ mod tests {
     }
 
     #[test]
-    fn another_cluster_gets_no_port_at_which_nobody_listens_yet() {
+    fn reserved_ports_are_not_given_to_another_cluster() {
         let _turn = TEST_TURN.lock();
         let wanted: [(String, &'static [&'static str]); 1] = [("node1".to_owned(), &["rpc", "metrics"])];
-        // Both begin at the same port, as two processes do whose ids are 500 apart.
+        // Both clusters start at the same port, as they would in two processes whose ids differ by 500.
         let [(first, _kept), (second, _also_kept)] = [(); 2].map(|()| {
             let directory = tempfile::tempdir().unwrap();
             let layout = Layout::new(directory.path());

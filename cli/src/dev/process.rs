@@ -11,17 +11,18 @@ use tokio::process::{Child, ChildStdin, Command};
 use super::layout::Layout;
 use super::plan::Server;
 
-/// A log longer than this is put aside as `.log.1` when its process starts, bytes.
+/// A log larger than this many bytes is rotated to `.log.1` when its process starts.
 const LOG_BYTES: u64 = 64 << 20;
 
-/// A running child; it ends when this is dropped, or when this process ends in any way.
+/// A running child process. The child exits when this value is dropped, or when the parent exits for any reason.
 pub(super) struct Running {
     pub(super) pid: u32,
-    /// The child watches the other end of this pipe.
+    /// The child exits when this pipe closes.
     _stdin: Option<ChildStdin>,
 }
 
-/// Starts `server`, as a new node if its data is that of the node with the id `rejoin`. The child itself is for whoever waits for its end.
+/// Starts `server`. If its data belongs to the node id `rejoin`, it starts as a new node. The returned `Child` lets the
+/// caller wait for the exit.
 pub(super) fn spawn(layout: &Layout, server: &Server, rejoin: Option<u64>) -> Result<(Running, Child)> {
     let path = layout.log(&server.name);
     if fs::metadata(&path).is_ok_and(|meta| meta.len() > LOG_BYTES) {
@@ -32,7 +33,7 @@ pub(super) fn spawn(layout: &Layout, server: &Server, rejoin: Option<u64>) -> Re
         .append(true)
         .open(&path)
         .with_context(|| format!("cannot write {}", path.display()))?;
-    // This very program, even when a build has replaced its file meanwhile.
+    // Run the same binary as this process, even if a build has since replaced the file.
     let mut command = Command::new("/proc/self/exe");
     command
         .arg0("hansard")
@@ -44,7 +45,8 @@ pub(super) fn spawn(layout: &Layout, server: &Server, rejoin: Option<u64>) -> Re
         .stdin(Stdio::piped())
         .stdout(log.try_clone()?)
         .stderr(log)
-        // Ctrl-C on the terminal is for this process, which then stops the others in order.
+        // Use a separate process group, so that Ctrl-C reaches only the supervisor, which then stops the children in
+        // order.
         .process_group(0)
         .kill_on_drop(true);
     for (name, _) in std::env::vars_os() {
@@ -59,12 +61,12 @@ pub(super) fn spawn(layout: &Layout, server: &Server, rejoin: Option<u64>) -> Re
 }
 
 impl Running {
-    /// Asks the process to drain and end.
+    /// Sends SIGTERM, so that the process drains and exits.
     pub(super) fn terminate(&self) {
         signal(self.pid, Signal::TERM);
     }
 
-    /// Ends the process now.
+    /// Sends SIGKILL.
     pub(super) fn kill(&self) {
         signal(self.pid, Signal::KILL);
     }
@@ -72,16 +74,16 @@ impl Running {
 
 fn signal(pid: u32, signal: Signal) {
     let pid = i32::try_from(pid).ok().and_then(Pid::from_raw);
-    // It fails only when the process has ended, which is what the signal was for.
+    // This fails only if the process has already exited, which is what the signal was for.
     let _ = pid.map(|pid| kill_process(pid, signal));
 }
 
-/// Whether a process is still there.
+/// Returns whether a process with this id exists.
 pub(super) fn exists(pid: u32) -> bool {
     std::path::Path::new(&format!("/proc/{pid}")).exists()
 }
 
-/// How a process ended, for people.
+/// Describes an exit status for the user.
 pub(super) fn describe(status: ExitStatus) -> String {
     match (status.signal(), status.code()) {
         (Some(signal), _) => format!("died (signal {signal})"),
@@ -90,7 +92,7 @@ pub(super) fn describe(status: ExitStatus) -> String {
     }
 }
 
-/// The last lines of a process's log.
+/// Returns the last `count` lines of a process's log, indented.
 pub(super) fn last_lines(layout: &Layout, name: &str, count: usize) -> String {
     let text = fs::read(layout.log(name)).unwrap_or_default();
     let text = String::from_utf8_lossy(&text);

@@ -1,4 +1,4 @@
-//! Waits until a development cluster serves, and writes the `--ready-file`.
+//! Waits until a development cluster is ready, and writes the `--ready-file`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -20,10 +20,10 @@ use crate::signing::{AUDIENCE, DEV_ISSUER};
 
 /// The interval between two probes.
 pub(super) const POLL: Duration = Duration::from_millis(50);
-/// The longest that one probe may take.
+/// The timeout for one probe.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Whether the process whose health listener is at `address` says that it is ready.
+/// Returns whether the health endpoint at `address` reports that its process is ready.
 pub(super) async fn is_ready(address: &str) -> bool {
     tokio::time::timeout(PROBE_TIMEOUT, readyz(address)).await.is_ok_and(|answer| answer.unwrap_or(false))
 }
@@ -37,23 +37,23 @@ async fn readyz(address: &str) -> std::io::Result<bool> {
     Ok(status.ends_with(b" 200"))
 }
 
-/// The room in the commands that are shown.
+/// The room that the printed example commands use.
 pub(super) const ROOM: &str = "general";
 
-/// What was found of a cluster that serves.
+/// Facts about a cluster that are known once it is ready.
 #[derive(Default)]
 pub(super) struct ClusterInfo {
     /// The nodes' ids by name.
     pub(super) ids: BTreeMap<String, u64>,
-    /// Whether the room in the commands that are shown is there, of an earlier run.
+    /// Whether the example room already exists from an earlier run.
     pub(super) has_room: bool,
-    /// Whether it was founded for load tests.
+    /// Whether the cluster was bootstrapped for load tests.
     pub(super) for_load_tests: bool,
-    /// With offices: the ids of the demonstration's rooms, by name.
+    /// The ids of the demo rooms by name, in a cluster with offices.
     pub(super) rooms: Option<BTreeMap<&'static str, String>>,
 }
 
-/// Returns once every router answers `token`'s person with their rooms and every shard has a leader.
+/// Waits until every router can list the rooms of the user with `token`, and every shard has a leader.
 pub(super) async fn serving(plan: Plan, token: String) -> ClusterInfo {
     for router in &plan.routers {
         while !is_ready(&router.address("metrics")).await {
@@ -77,7 +77,8 @@ pub(super) async fn serving(plan: Plan, token: String) -> ClusterInfo {
     last
 }
 
-/// Logs in, lists rooms, asks for the cluster's status, and makes its people known to each other. None: something is still missing.
+/// Signs in at one router, lists rooms, checks the cluster's status, and registers the demo users. Returns `None` if a
+/// node or a leader is still missing.
 async fn probe(url: &str, token: &str, nodes: usize) -> Result<Option<ClusterInfo>> {
     let mut config = Config::new([url], token);
     config.connect_deadline = PROBE_TIMEOUT;
@@ -105,12 +106,12 @@ struct ReadyFile<'a> {
     for_load_tests: bool,
     #[serde(flatten)]
     load_tests: Option<&'a LoadTestEntry>,
-    /// With offices: the ids of the demonstration's rooms, by name.
+    /// The ids of the demo rooms by name, in a cluster with offices.
     #[serde(skip_serializing_if = "Option::is_none")]
     rooms: Option<&'a BTreeMap<&'static str, String>>,
 }
 
-/// What a load test needs to open trunks, and to sign the tokens of its people.
+/// The credentials that a load test needs to open trunks and to sign its users' tokens.
 #[derive(Serialize)]
 pub(super) struct LoadTestEntry {
     trunk_token: String,
@@ -140,7 +141,7 @@ struct RouterEntry {
 
 #[derive(Serialize)]
 struct NodeEntry {
-    /// As text, as in ProtoJSON: many readers of JSON cannot hold 64 bits.
+    /// The node id. It is a string, as in ProtoJSON, because many JSON parsers cannot represent 64-bit integers.
     id: String,
     name: String,
     site: &'static str,
@@ -150,7 +151,7 @@ struct NodeEntry {
     data: PathBuf,
 }
 
-/// Writes the file that tells programs how to reach the cluster. A process that is down has the pid 0.
+/// Writes the ready file, from which programs learn how to reach the cluster. A process that is down has pid 0.
 pub(super) fn write(
     path: &Path,
     layout: &Layout,

@@ -22,12 +22,12 @@ use crate::exit::Failure;
 use crate::os::{files, parent};
 use crate::tools::key;
 
-/// How long the cluster may take until it serves, replay of a long log included.
+/// How long the cluster may take to become ready, including the replay of a long log.
 const START_BOUND: Duration = Duration::from_secs(300);
-/// How long the processes of a `dev` that was killed may take to follow it.
+/// How long to wait for the children of a killed `hansard dev` to exit.
 const LEFTOVER_BOUND: Duration = Duration::from_secs(20);
 
-/// Runs until a signal, or until the cluster turns out not to start.
+/// Runs the cluster until a stop signal arrives, or until it fails to start.
 pub(super) async fn run(args: RunArgs) -> Result<()> {
     if args.offices && usize::from(args.shards) <= offices::setup::OFFICES.len() {
         return Err(Failure::usage("--offices needs at least 4 shards: one per office and one company-wide").into());
@@ -40,7 +40,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     let burnt = if args.offices { offices::burnt(&layout)? } else { None };
     wait_for_leftovers(&layout).await?;
     if let Some(path) = &args.ready_file {
-        // What an earlier run wrote is not true any more.
+        // The ready file of an earlier run is out of date.
         let _ = std::fs::remove_file(path);
     }
     let ca = Ca::load_or_create(&layout)?;
@@ -94,9 +94,9 @@ struct Cluster {
     tokens: BTreeMap<String, String>,
     ready_file: Option<PathBuf>,
     offices: Option<Arc<Offices>>,
-    /// Once the cluster serves.
+    /// Set once the cluster is ready.
     found: Option<ClusterInfo>,
-    /// Once the cluster serves, if it was founded for load tests.
+    /// Set once the cluster is ready, if it was bootstrapped for load tests.
     load_tests: Option<LoadTestEntry>,
 }
 
@@ -133,7 +133,7 @@ impl Cluster {
                     }
                 }
                 event = self.supervisor.event() => self.notice(event)?,
-                Some(question) = commands.recv() => self.answer(question),
+                Some(question) = commands.recv() => self.handle_command(question),
                 signal = &mut stop => {
                     signal.context("cannot install signal handlers")?;
                     return Ok(());
@@ -143,7 +143,8 @@ impl Cluster {
         }
     }
 
-    /// Only the cluster knows what it was founded for, so a wrong flag shows once it serves.
+    /// Checks `--for-load-tests` against the cluster, and prepares the load test credentials. Only the running cluster
+    /// knows whether it was bootstrapped for load tests, so this cannot be checked earlier.
     fn learn_purpose(&mut self, wanted: bool, for_load_tests: bool) -> Result<()> {
         if wanted && !for_load_tests {
             bail!(
@@ -170,11 +171,12 @@ impl Cluster {
                 self.check_start(&name)?;
             }
         }
-        // A restarted process has another id.
+        // Rewrite the ready file, because a restarted process has a new pid.
         if self.found.is_some() { self.write_ready() } else { Ok(()) }
     }
 
-    /// A cluster that lost a router or its quorum before it served will not serve.
+    /// Handles the exit of a process during startup. Fails if it was a router or the nodes have lost their quorum,
+    /// because the cluster then never becomes ready.
     fn check_start(&self, name: &str) -> Result<()> {
         let up = self.plan.nodes.iter().filter(|node| self.supervisor.pid(&node.name) != 0).count();
         if name.starts_with("router") || up <= self.plan.nodes.len() / 2 {
@@ -183,7 +185,7 @@ impl Cluster {
         Ok(())
     }
 
-    fn answer(&mut self, question: ControlCommand) {
+    fn handle_command(&mut self, question: ControlCommand) {
         match question {
             ControlCommand::Restart(name, rejoin, answer) => {
                 self.supervisor.restart(&name, rejoin, answer);
@@ -200,13 +202,14 @@ impl Cluster {
                 for child in &mut children {
                     child.line = self.offices.as_ref().map(|offices| offices.lines.describe(&child.site));
                 }
-                // The requesting command may have ended.
+                // The requesting command may have exited.
                 let _ = answer.send(children);
             }
         }
     }
 
-    /// Does it beside the supervisor's loop, and tells both the terminal and the command that asked.
+    /// Runs an office command in a separate task, so that the supervisor's loop continues. Reports the result to the
+    /// terminal and to the requesting command.
     fn change_office(&mut self, name: String, command: OfficeCommand, answer: ReplySender) {
         let change = match (self.offices.clone(), command) {
             (None, _) => async { bail!("this cluster has no offices; start one with: hansard dev --offices") }.boxed(),
@@ -230,7 +233,7 @@ impl Cluster {
         tokio::spawn(async move {
             let done = change.await.map_err(|error| format!("{error:#}"));
             done.iter().for_each(|told| screen::news(told));
-            // The requesting command may have ended.
+            // The requesting command may have exited.
             let _ = answer.send(done);
         });
     }
@@ -245,7 +248,7 @@ impl Cluster {
     }
 }
 
-/// Takes the lock that one `hansard dev` holds on a data directory.
+/// Takes the lock that allows only one `hansard dev` per data directory.
 fn lock(layout: &Layout) -> Result<File> {
     let path = layout.lock();
     let open = OpenOptions::new().create(true).truncate(false).write(true).open(&path);
@@ -260,7 +263,7 @@ fn lock(layout: &Layout) -> Result<File> {
     }
 }
 
-/// Processes end by themselves when their `dev` was killed, but not in the same instant.
+/// Waits for the processes of an earlier run to exit. They exit when their `hansard dev` is killed, but not instantly.
 async fn wait_for_leftovers(layout: &Layout) -> Result<()> {
     let Ok(text) = std::fs::read(layout.pids()) else {
         return Ok(());
@@ -278,7 +281,8 @@ async fn wait_for_leftovers(layout: &Layout) -> Result<()> {
     Ok(())
 }
 
-/// Whether the process runs with that settings file, and is not another one that got the same id.
+/// Returns whether the process was started with the settings file `config`, rather than being an unrelated process that
+/// reused the pid.
 fn is_ours(pid: u32, config: &Path) -> bool {
     let arguments = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
     let config = config.as_os_str().as_encoded_bytes();
@@ -290,7 +294,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_dev_per_directory() {
+    fn second_lock_on_data_directory_is_refused() {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();
@@ -302,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_known_by_its_settings() {
+    fn own_process_is_recognised_by_config_argument() {
         let pid = std::process::id();
         assert!(!is_ours(pid, Path::new("/nowhere/node1.toml")));
         assert!(!is_ours(0, Path::new("/nowhere/node1.toml")));

@@ -1,4 +1,4 @@
-//! What `hansard dev` prints to the terminal.
+//! The terminal output of `hansard dev`.
 
 use std::io::{IsTerminal, Write};
 use std::path::Path;
@@ -17,7 +17,7 @@ use super::supervisor::ChildStatus;
 use crate::output::Output;
 use crate::output::print::shell_word;
 
-/// Text with emphasis, where the terminal shows any.
+/// Applies ANSI styles if stdout is a terminal and `NO_COLOR` is not set.
 struct Styler {
     on: bool,
 }
@@ -47,7 +47,7 @@ impl Styler {
 
 fn say(text: &str) {
     let mut out = std::io::stdout().lock();
-    // A reader that went away is no reason to stop the cluster.
+    // Ignore errors, because a closed stdout is no reason to stop the cluster.
     let _ = writeln!(out, "{text}").and_then(|()| out.flush());
 }
 
@@ -60,17 +60,17 @@ pub(super) fn stopping() {
     say("\nStopping. All data is kept.");
 }
 
-/// Something that happened.
+/// Prints an important event in bold.
 pub(super) fn news(text: &str) {
     say(&Styler::new().bold(text));
 }
 
-/// What a process said.
+/// Prints secondary text, such as log lines, dimmed.
 pub(super) fn quote(text: &str) {
     say(&Styler::new().dim(text));
 }
 
-/// The cluster serves: where everything is, and what to type.
+/// Prints the addresses of the ready cluster, and example commands.
 pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration) {
     let styler = Styler::new();
     let mut text =
@@ -90,7 +90,7 @@ pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration
     for node in &plan.nodes {
         table.add_row([format!("  {}", node.name), node.site.to_owned(), node.address("rpc"), node.metrics_url()]);
     }
-    // Lines fit into 80 columns.
+    // Reduce the padding so that lines fit into 80 columns.
     for column in table.column_iter_mut() {
         column.set_padding((0, 2));
     }
@@ -100,7 +100,7 @@ pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration
     say(&text);
 }
 
-/// `survives`: the cluster goes on without one of its nodes.
+/// Returns the example commands. `survives` is whether the cluster tolerates the loss of one node.
 fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool) -> String {
     let make_room = match has_room {
         true => String::new(),
@@ -134,13 +134,13 @@ fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool)
     )
 }
 
-/// This program, as a shell finds it.
+/// Returns the command that runs this program in a shell: `hansard`, or its full path if it is not on `PATH`.
 fn program() -> String {
     let path = people::unknown_directory().map(|directory| format!("{directory}/hansard"));
     path.map_or_else(|| "hansard".to_owned(), |path| shell_word(&path).to_string())
 }
 
-/// The offices serve: where their people are, and what to try.
+/// Prints each office's URL and users, and example commands, once a cluster with offices is ready.
 pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, took: Duration) {
     let (styler, flag) = (Styler::new(), layout.flag());
     let mut text =
@@ -169,7 +169,7 @@ pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, t
     say(&format!("{text}\n\n  {}\n", styler.dim(&format!("Logs are in {}.", near(&layout.logs())))));
 }
 
-/// What to say of an office that has burnt.
+/// Returns the notice for a destroyed office, with instructions for the failover.
 pub(super) fn burnt(office: &str, layout: &Layout) -> String {
     let [first, second] =
         OPERATORS.map(|person| format!("eval \"$({} dev env {person}{})\"", program(), layout.flag()));
@@ -184,7 +184,7 @@ pub(super) fn burnt(office: &str, layout: &Layout) -> String {
     )
 }
 
-/// A path as a person in the current directory would write it.
+/// Formats a path relative to the current directory, if it lies inside that directory.
 fn near(path: &Path) -> String {
     let here = std::env::current_dir().unwrap_or_default();
     match path.strip_prefix(&here) {
@@ -193,7 +193,7 @@ fn near(path: &Path) -> String {
     }
 }
 
-/// `hansard dev status`.
+/// Prints the output of `hansard dev status`.
 pub(super) fn status(children: &[ChildStatus], output: Output) -> Result<()> {
     match output {
         Output::Json => children.iter().try_for_each(|child| {

@@ -1,4 +1,4 @@
-//! Supervises the child processes: starts them, notices when they end, and leaves them down until they are restarted.
+//! Supervises the child processes: starts them, notices when they exit, and leaves them down until they are restarted.
 
 use std::collections::BTreeMap;
 use std::process::ExitStatus;
@@ -17,42 +17,42 @@ use crate::os::files;
 
 /// How long a child may drain before it is killed.
 const GRACE: Duration = Duration::from_secs(15);
-/// How long a restarted child may take until it is ready.
+/// How long a restarted child may take to become ready.
 const RESTART_BOUND: Duration = Duration::from_secs(90);
-/// Children's ends that may wait to be noticed; there are never more children than this.
+/// The capacity of the event channel. It exceeds the maximum number of children.
 const EVENTS: usize = 1_024;
 
-/// Where the answer to a restart goes: what to tell the person, good or bad.
+/// Sends the result of a control request: the success or error text to print.
 pub(super) type ReplySender = oneshot::Sender<Result<String, String>>;
 
-/// What happens to children.
+/// An event that concerns a child process.
 pub(super) enum Event {
-    /// The process has ended.
+    /// The process has exited.
     Ended { name: String, pid: u32, status: Option<ExitStatus> },
-    /// It should have ended by now.
+    /// The process may still be running although its grace period is over.
     Overdue { name: String, pid: u32 },
 }
 
-/// Whether a child runs; if not, how it ended.
+/// The state of a child process. `Down` describes how it exited.
 enum State {
     Up(Running),
     Down(String),
-    /// Its office has burnt: it never starts again.
+    /// The child's office was destroyed, so the child never starts again.
     Burnt,
 }
 
-/// A child's line of `hansard dev status`.
+/// One row of `hansard dev status`.
 #[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
 pub(crate) struct ChildStatus {
     pub(crate) name: String,
     pub(crate) site: String,
-    /// `up`, or `down` and why.
+    /// `up`, or `down:` and the reason.
     pub(crate) state: String,
-    /// 0 when down.
+    /// The process id, or 0 if the process is down.
     pub(crate) pid: u32,
     pub(crate) address: String,
     pub(crate) metrics: String,
-    /// With offices: the state of its office's links: `up`, `cut`, or `down:` and the failed directions.
+    /// In a cluster with offices, the state of the office's links: `up`, `cut`, or `down:` and the failed directions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) line: Option<String>,
 }
@@ -61,7 +61,7 @@ pub(super) struct Supervisor {
     layout: Layout,
     plan: Plan,
     states: BTreeMap<String, State>,
-    /// Children that are to start again once they have ended, with the id that a node is to give up.
+    /// The children to restart once they have exited, each with its `--rejoin` node id and the reply channel.
     restarts: BTreeMap<String, (Option<u64>, ReplySender)>,
     events: mpsc::Receiver<Event>,
     sender: mpsc::Sender<Event>,
@@ -73,7 +73,7 @@ impl Supervisor {
         Self { layout, plan, states: BTreeMap::new(), restarts: BTreeMap::new(), events, sender }
     }
 
-    /// Starts every child but those of an office that has burnt.
+    /// Starts all children, except those of the destroyed office.
     pub(super) fn start_all(&mut self, burnt: Option<&str>) -> Result<()> {
         for server in self.plan.clone().servers() {
             match Some(server.site) == burnt {
@@ -106,7 +106,7 @@ impl Supervisor {
         self.plan.servers().find(|server| server.name == name)
     }
 
-    /// A child's process id, 0 when it is down.
+    /// Returns a child's process id, or 0 if it is down.
     pub(super) fn pid(&self, name: &str) -> u32 {
         match self.states.get(name) {
             Some(State::Up(running)) => running.pid,
@@ -114,12 +114,12 @@ impl Supervisor {
         }
     }
 
-    /// The next thing that happens to a child. Cancel safe.
+    /// Waits for the next event. This method is cancel safe.
     pub(super) async fn event(&mut self) -> Option<Event> {
         self.events.recv().await
     }
 
-    /// Takes an event in; returns what to tell the person, if anything.
+    /// Handles an event, and returns the text to print, if any.
     pub(super) fn handle(&mut self, event: Event) -> Option<String> {
         match event {
             Event::Overdue { name, pid } => {
@@ -148,10 +148,10 @@ impl Supervisor {
         }
     }
 
-    /// Starts a child that is down; one that is up is stopped first. Answers when it is ready.
+    /// Starts a child, stopping it first if it is running. Replies when the child is ready.
     pub(super) fn restart(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
         if rejoin.is_some() && self.server(name).is_some_and(|server| server.role != Role::Node) {
-            // The requesting command may have ended.
+            // The requesting command may have exited.
             let _ = answer.send(Err(format!("{name} is not a node; --rejoin applies only to nodes")));
             return;
         }
@@ -162,7 +162,7 @@ impl Supervisor {
                 self.restarts.insert(name.to_owned(), (rejoin, answer));
             }
             Some(State::Down(_)) => self.start_and_answer(name, rejoin, answer),
-            // The requesting command may have ended.
+            // The requesting command may have exited.
             Some(State::Burnt) => drop(answer.send(Err(format!("{name} was permanently destroyed with its office")))),
             None => drop(answer.send(Err(self.no_such(name)))),
         }
@@ -179,11 +179,11 @@ impl Supervisor {
             Some(State::Burnt) => Err(format!("{name} was destroyed with its office")),
             None => Err(self.no_such(name)),
         };
-        // The requesting command may have ended.
+        // The requesting command may have exited.
         let _ = answer.send(done);
     }
 
-    /// Kills the children of an office for good. What it returns deletes their data once they have ended.
+    /// Permanently kills an office's children. The returned future waits for them to exit, and then deletes their data.
     pub(super) fn burn(&mut self, office: &str) -> impl Future<Output = Result<()>> + use<> {
         let (mut pids, mut folders) = (Vec::new(), vec![self.layout.search_of(office)]);
         for server in self.plan.servers().filter(|server| server.site == office) {
@@ -192,7 +192,7 @@ impl Supervisor {
                 pids.push(running.pid);
             }
             if let Some((_, answer)) = self.restarts.remove(&server.name) {
-                // The requesting command may have ended.
+                // The requesting command may have exited.
                 let _ = answer.send(Err(format!("{} was destroyed with its office", server.name)));
             }
             folders.push(self.layout.node_data(&server.name));
@@ -214,7 +214,7 @@ impl Supervisor {
     }
 
     fn start_and_answer(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
-        // Failed replies are ignored: the requesting command may have ended.
+        // Failed replies are ignored, because the requesting command may have exited.
         if let Err(error) = self.start(name, rejoin) {
             let _ = answer.send(Err(format!("{error:#}")));
             return;
@@ -252,7 +252,7 @@ impl Supervisor {
         });
     }
 
-    /// What every child does.
+    /// Returns the status of every child.
     pub(super) fn status(&self) -> Vec<ChildStatus> {
         let of = |server: &Server| ChildStatus {
             name: server.name.clone(),
@@ -271,14 +271,14 @@ impl Supervisor {
         self.plan.servers().map(of).collect()
     }
 
-    /// Stops the routers, then the nodes; kills what takes too long.
+    /// Stops the routers and then the nodes. Kills processes that exceed the grace period.
     pub(super) async fn stop_all(&mut self) {
         let routers: Vec<String> = self.plan.routers.iter().map(|server| server.name.clone()).collect();
         let nodes: Vec<String> = self.plan.nodes.iter().map(|server| server.name.clone()).collect();
         for names in [routers, nodes] {
             self.stop(&names).await;
         }
-        // The file tells the next start which processes to wait for, and none is left.
+        // The file lists the processes that the next start must wait for, and none are left.
         let _ = std::fs::remove_file(self.layout.pids());
     }
 

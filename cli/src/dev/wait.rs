@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::ready::POLL;
 use super::supervisor::ChildStatus;
 
-/// Waits for every process that is up. Fails after `limit`, and names the process that is behind.
+/// Waits until every running process has caught up. Fails after `limit`, naming the process that is behind.
 pub(super) async fn until_applied(children: &[ChildStatus], limit: Duration) -> Result<()> {
     let deadline = Instant::now() + limit;
     let running: Vec<&ChildStatus> = children.iter().filter(|child| child.pid != 0).collect();
@@ -27,7 +27,7 @@ pub(super) async fn until_applied(children: &[ChildStatus], limit: Duration) -> 
     Ok(())
 }
 
-/// Returns the first metrics page of a process that `accept` accepts.
+/// Polls a process's metrics page until `accept` returns true, and returns that page.
 async fn poll(child: &ChildStatus, deadline: Instant, accept: impl Fn(&str) -> bool) -> Result<String> {
     let accepted = async {
         loop {

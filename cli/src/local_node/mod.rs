@@ -1,4 +1,5 @@
-//! Both ends of the channels to a node on the same machine. Access is by operating-system user, not by token.
+//! The client and server sides of the channels to a node on the same machine. Access depends on the operating system
+//! user, not on a token.
 
 pub(crate) mod requests;
 pub(crate) mod status;

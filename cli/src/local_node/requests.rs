@@ -1,5 +1,6 @@
 //! Requests that need write access to a node's data directory: inviting the first operator, and renewing the node's
-//! signing key. The command leaves a request file there; the node polls for it, and leaves an answer file.
+//! signing key. The command writes a request file to the directory. The node polls for that file, and writes a response
+//! file.
 
 use std::convert::Infallible;
 use std::fs;
@@ -12,49 +13,49 @@ use tokio::time::{Instant, sleep};
 
 use crate::exit::Failure;
 
-/// The request file for an invitation. It holds the SHA-256 of the invitation's secret, in hexadecimal digits.
+/// The request file for an invitation. It contains the hex-encoded SHA-256 hash of the invitation's secret.
 const INVITATION: &str = "operator-invitation";
 /// The request file for a new signing key. It is empty.
 const KEY: &str = "next-key";
-/// How often the node looks for request files.
+/// How often the node polls for request files.
 const ROUND: Duration = Duration::from_millis(500);
-/// How long a command waits for the answer: an election, and a little more.
+/// How long a command waits for the response: slightly longer than a leader election.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Answers for as long as the node runs.
+/// Serves requests for as long as the node runs.
 pub(crate) async fn serve(node: &NodeHandle, data: &Path) -> Infallible {
     loop {
         sleep(ROUND).await;
-        for question in [INVITATION, KEY] {
-            let asked = data.join(question);
+        for file_name in [INVITATION, KEY] {
+            let asked = data.join(file_name);
             let Ok(text) = fs::read_to_string(&asked) else { continue };
-            let said = match (question, hash(text.trim())) {
+            let said = match (file_name, hash(text.trim())) {
                 (KEY, _) => node.renew_key(),
                 (_, Some(hash)) => node.invite_operator(hash).await,
                 (_, None) => Err("the request does not contain a valid hash".to_owned()),
             };
             let written =
-                fs::remove_file(&asked).and_then(|()| write_whole(data, question, said.err().unwrap_or_default()));
+                fs::remove_file(&asked).and_then(|()| write_whole(data, file_name, said.err().unwrap_or_default()));
             match written {
-                Ok(()) => tracing::info!(question, "handled a local admin request"),
-                Err(error) => tracing::warn!(%error, question, "cannot write the response to a local admin request"),
+                Ok(()) => tracing::info!(question = file_name, "handled a local admin request"),
+                Err(error) => tracing::warn!(%error, question = file_name, "cannot write the response to a local admin request"),
             }
         }
     }
 }
 
-/// Has the node whose data directory this is sign with another key from now on.
+/// Asks the node with the data directory `data` to switch to a new signing key.
 pub(crate) async fn renew_key(data: &Path) -> Result<()> {
     submit(data, KEY, "").await
 }
 
-/// Asks the node whose data directory this is to invite an operator by the secret with this hash.
+/// Asks the node with the data directory `data` to create an operator invitation for the secret with this hash.
 pub(crate) async fn invite_operator(data: &Path, hash: &str) -> Result<()> {
     submit(data, INVITATION, hash).await
 }
 
-async fn submit(data: &Path, question: &str, text: &str) -> Result<()> {
-    let (asked, answered) = (data.join(question), data.join(answer_to(question)));
+async fn submit(data: &Path, file_name: &str, text: &str) -> Result<()> {
+    let (asked, answered) = (data.join(file_name), data.join(answer_to(file_name)));
     let absent = || format!("{} is not a node data directory that you can write to", data.display());
     let _ = fs::remove_file(&answered);
     fs::write(&asked, text).with_context(absent)?;
@@ -74,16 +75,16 @@ async fn submit(data: &Path, question: &str, text: &str) -> Result<()> {
     .into())
 }
 
-/// The name of the answer file, which is empty on success and holds the error otherwise.
-fn answer_to(question: &str) -> String {
-    format!("{question}.answer")
+/// Returns the name of the response file. The file is empty on success, and otherwise contains the error.
+fn answer_to(file_name: &str) -> String {
+    format!("{file_name}.answer")
 }
 
-/// Writes the answer file atomically.
-fn write_whole(data: &Path, question: &str, said: String) -> std::io::Result<()> {
-    let unfinished: PathBuf = data.join(format!("{question}.new"));
+/// Writes the response file atomically.
+fn write_whole(data: &Path, file_name: &str, said: String) -> std::io::Result<()> {
+    let unfinished: PathBuf = data.join(format!("{file_name}.new"));
     fs::write(&unfinished, said)?;
-    fs::rename(unfinished, data.join(answer_to(question)))
+    fs::rename(unfinished, data.join(answer_to(file_name)))
 }
 
 fn hash(text: &str) -> Option<[u8; 32]> {

@@ -1,4 +1,4 @@
-//! Tracks which offices are isolated and which single links are down.
+//! Tracks which offices are isolated and which individual links are down.
 
 use std::collections::BTreeSet;
 
@@ -21,19 +21,19 @@ impl Outages {
         self.links.contains(&direction) || direction.iter().any(|office| self.isolated.contains(office))
     }
 
-    /// Whether traffic passes in both directions.
+    /// Returns whether traffic passes in both directions.
     pub(super) fn connects(&self, [a, b]: [&'static str; 2]) -> bool {
         !self.blocks([a, b]) && !self.blocks([b, a])
     }
 
-    /// Removes all faults that name the office. Returns whether there were any.
+    /// Removes all faults that involve the office. Returns whether there were any.
     pub(super) fn repair(&mut self, office: &str) -> bool {
         let before = self.links.len();
         self.links.retain(|link| !link.contains(&office));
         self.isolated.remove(office) || self.links.len() < before
     }
 
-    /// The state of an office's links, for `hansard dev status`.
+    /// Describes the state of an office's links, for `hansard dev status`.
     pub(super) fn describe(&self, office: &str) -> String {
         if self.isolated.contains(office) {
             return "cut".to_owned();
@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failed_link_affects_only_its_ends() {
+    fn failed_link_affects_only_its_two_offices() {
         let outages = Outages { links: [["boston", "bangalore"]].into(), ..Outages::default() };
         assert!(outages.blocks(["boston", "bangalore"]) && !outages.blocks(["bangalore", "boston"]));
         assert!(!outages.connects(["bangalore", "boston"]) && outages.connects(["bangalore", "denver"]));

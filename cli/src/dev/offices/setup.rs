@@ -1,4 +1,4 @@
-//! The company of the demonstration: its offices, people and rooms, set up by the public API as any company would.
+//! The demo company: its offices, users and rooms. They are created through the public API, as in a real deployment.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -20,41 +20,41 @@ use crate::exit::Failure;
 pub(in crate::dev) const OFFICES: [&str; 3] = ["boston", "denver", "bangalore"];
 pub(in crate::dev) const ROUND_TRIPS_MS: [(&str, &str, u64); 3] =
     [("boston", "denver", 40), ("boston", "bangalore", 220), ("denver", "bangalore", 240)];
-/// Who works in each of the offices.
+/// The demo users of each office, in the order of `OFFICES`.
 pub(in crate::dev) const PEOPLE: [[&str; 2]; 3] = [["alice", "erin"], ["bob", "frank"], ["carol", "dave"]];
-/// Who sets the offices up. They are not among the people, since somebody belongs to an office only if it is there
-/// when they first sign in.
+/// The operators who configure the offices. They are separate from the demo users, because a user belongs to an office
+/// only if that office exists when they first sign in.
 pub(in crate::dev) const OPERATORS: [&str; 2] = ["operator1", "operator2"];
-/// Everybody's room, which is spread over the offices.
+/// The company-wide room, whose replicas are spread over all offices.
 pub(super) const COMPANY_ROOM: &str = "general";
-/// A room of Boston's that has members in Bangalore.
+/// A room whose home office is Boston, and which also has members in Bangalore.
 const SHARED_ROOM: &str = "launch";
-/// For how long an office goes on alone, seconds.
+/// The lease: how long an isolated office keeps accepting changes, in seconds.
 const LEASE_S: i64 = 3_600;
-/// How long a call may take while nine processes start on one machine.
+/// The timeout for a call. It is generous, because nine processes are starting on one machine.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// How long a fire waits for the cluster to notice it.
+/// How long `hansard dev burn` waits for the cluster to notice that the office is unreachable.
 const LOSS_BOUND: Duration = Duration::from_secs(30);
-/// The pause between two looks at the cluster, each of which asks all nodes.
+/// The interval between polls of the cluster's status. Each poll queries all nodes.
 const LOOK_PAUSE: Duration = Duration::from_millis(300);
 
-/// The office of this name.
+/// Looks up an office by name. Fails if it is not in `OFFICES`.
 pub(in crate::dev) fn office(name: &str) -> Result<&'static str> {
     let unknown = || Failure::not_found(format!("unknown office {name:?}; the offices are {}", OFFICES.join(", ")));
     Ok(OFFICES.into_iter().find(|office| *office == name).ok_or_else(unknown)?)
 }
 
-/// Who works in an office.
+/// Returns the demo users of an office.
 pub(in crate::dev) fn people_of(office: &str) -> [&'static str; 2] {
     PEOPLE[OFFICES.iter().position(|one| *one == office).unwrap_or(0)]
 }
 
-/// The first of the other offices.
+/// Returns the first office that is not `office`.
 pub(super) fn other_than(office: &str) -> &'static str {
     OFFICES[usize::from(office == OFFICES[0])]
 }
 
-/// The way to the company's cluster.
+/// Connects to the demo cluster and sets up its offices, users and rooms.
 pub(in crate::dev) struct DemoSetup {
     plan: Plan,
     tokens: BTreeMap<String, String>,
@@ -66,12 +66,13 @@ impl DemoSetup {
         Self { plan, tokens, rooms: OnceLock::new() }
     }
 
-    /// The rooms' ids by name, once they are set up.
+    /// Returns the rooms' ids by name, or `None` until the rooms are set up.
     pub(super) fn rooms(&self) -> Option<&BTreeMap<&'static str, String>> {
         self.rooms.get()
     }
 
-    /// A session at an office's router and at no other: on one machine a client could walk round a cut.
+    /// Opens a session at the office's own router. Other routers are blocked, because on a single machine a client
+    /// could otherwise bypass the simulated partition.
     pub(super) async fn connect(&self, person: &str, office: &str) -> Result<Client> {
         let router =
             self.plan.routers.iter().find(|router| router.site == office).context("an office has no router")?;
@@ -92,8 +93,11 @@ impl DemoSetup {
         Client::connect(config).await.with_context(|| format!("cannot connect as {person} in {office}"))
     }
 
-    /// Returns once the cluster serves, each office leads its shards, and people and rooms are there. Each step may be
-    /// repeated at the next start. After a fire it returns as soon as an operator is heard, who may have to rescue.
+    /// Waits until the cluster is ready and each office leads its shards, and creates the users and rooms. Every step
+    /// is idempotent, so it can run again at the next start.
+    ///
+    /// If an office was destroyed, returns as soon as an operator can read the cluster's status, because a forced
+    /// failover may still be needed.
     pub(in crate::dev) async fn set_up(&self, burnt: Option<&str>) -> Result<ClusterInfo> {
         let routers: Vec<_> = self.plan.routers.iter().filter(|router| Some(router.site) != burnt).collect();
         for router in &routers {
@@ -117,7 +121,7 @@ impl DemoSetup {
         Ok(ClusterInfo { ids, has_room: true, for_load_tests: status.for_load_tests, rooms: self.rooms().cloned() })
     }
 
-    /// Waits until the cluster misses an office's nodes: before that it refuses their rescue.
+    /// Waits until the cluster reports the office's nodes as unreachable. Until then, it refuses a forced failover.
     pub(in crate::dev) async fn await_loss(&self, lost: &str) {
         let waiting = async {
             let operator = self.connect(OPERATORS[0], other_than(lost)).await.ok()?;
@@ -126,11 +130,12 @@ impl DemoSetup {
                     .await,
             )
         };
-        // While another office is cut off, nobody can tell.
+        // Ignore a timeout: while another office is partitioned, the cluster cannot detect the loss.
         let _ = timeout(LOSS_BOUND, waiting).await;
     }
 
-    /// Gives each office that has no settings yet an equal share of the shards; at least one shard stays spread.
+    /// Assigns an equal share of the shards to each unconfigured office. At least one shard stays spread over all
+    /// offices.
     async fn give_homes(&self, first: &Client, status: &GetClusterStatusResponse) -> Result<()> {
         let is_new = |site: &&str| status.offices.iter().all(|office| office.site != *site);
         let new: Vec<&str> = OFFICES.into_iter().filter(is_new).collect();
@@ -139,7 +144,7 @@ impl DemoSetup {
         }
         screen::quote("Assigning shards to the offices …");
         let second = self.connect(OPERATORS[1], OFFICES[0]).await?;
-        // `meta` is among the shards of a status.
+        // Subtract `meta`, which the status lists as a shard, and the shard that stays spread.
         let shards = status.shards.len().saturating_sub(2) / OFFICES.len();
         for site in new {
             let office = Office {
@@ -177,8 +182,8 @@ impl DemoSetup {
     }
 }
 
-/// The first of `members` makes a room and puts the others into it. The request ids are the same at each start, so
-/// that nothing is done twice.
+/// Creates a room as the first of `members`, and invites the others. The request ids are the same at each start, which
+/// makes this idempotent.
 async fn make_room(number: usize, name: &str, home: &str, members: Vec<Client>) -> Result<String> {
     let id = |step: usize| format!("de{number:014x}{step:016x}");
     let request = CreateRoomRequest {
@@ -211,7 +216,8 @@ async fn wait_for(operator: &Client, done: impl Fn(&GetClusterStatusResponse) ->
     }
 }
 
-/// Whether a shard is where placement wants it: with a replica in each office, and a home shard led at home.
+/// Returns whether a shard has reached its target placement: a replica in each office and, if it has a home office, its
+/// leader there.
 fn is_settled(shard: &Shard, status: &GetClusterStatusResponse) -> bool {
     let at = |site: &str, id: &u64| status.nodes.iter().any(|node| node.id == *id && node.site == site);
     let voters_at = |site: &str| shard.voters.iter().filter(|id| at(site, id)).count();

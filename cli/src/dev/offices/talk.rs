@@ -1,4 +1,5 @@
-//! People who talk on both sides of a cut, and the check of their acks once the line is back.
+//! Demo traffic: users who send messages on both sides of a network partition, and the verification of their acks after
+//! the link is repaired.
 
 use std::time::Duration;
 
@@ -15,17 +16,17 @@ use super::tally::{AckedMessage, Tally};
 use crate::dev::ready::POLL;
 use crate::dev::screen;
 
-/// The pause between somebody's ack and their next message.
+/// The pause between an ack and the sender's next message.
 const PAUSE: Duration = Duration::from_secs(3);
-/// After so many messages somebody falls silent: a little more than the lease has room for.
+/// The maximum number of messages per sender. Sending them takes slightly longer than the lease.
 const MOST: usize = 1_500;
-/// How long a message is repeated: longer than anybody leaves a demonstration running.
+/// How long a message is retried. This is longer than any demo is likely to run.
 const REPEAT_FOR: Duration = Duration::from_secs(7 * 86_400);
-/// How long the last acks and the reading of the rooms may take once the line is back.
+/// The timeout for receiving the last acks and reading the rooms, after the link is repaired.
 const CHECK_BOUND: Duration = Duration::from_secs(120);
-/// How old the view of a replica on the other side may be.
+/// The maximum staleness of a read from a replica on the other side.
 const STALENESS: Duration = Duration::from_secs(5);
-/// How many events a page of history asks for.
+/// The number of events to request per page of history.
 const PAGE: i32 = 1_000;
 
 const PHRASES: [&str; 5] = [
@@ -36,18 +37,19 @@ const PHRASES: [&str; 5] = [
     "I'll review it now.",
 ];
 
-/// Somebody who writes into one room.
+/// A demo user who sends messages to one room.
 pub(super) struct Speaker {
     person: &'static str,
     office: &'static str,
-    /// The office on the other side of the cut.
+    /// The office on the other side of the partition.
     other: &'static str,
     room: &'static str,
     room_id: String,
     client: Client,
 }
 
-/// Connects the demo users. On each side two write in their office's room, and one of them also in the company's room.
+/// Connects the demo users. On each side, two users send to their office's room, and one of them also sends to the
+/// company-wide room.
 pub(super) async fn gather(setup: &DemoSetup, [office, other]: [&'static str; 2]) -> Result<Vec<Speaker>> {
     let rooms = setup.rooms().context("the cluster is not ready yet")?;
     let parts = [(office, other), (other, office)].into_iter().flat_map(|(office, other)| {
@@ -61,13 +63,13 @@ pub(super) async fn gather(setup: &DemoSetup, [office, other]: [&'static str; 2]
     .await
 }
 
-/// What somebody has said.
+/// The messages that one demo user sent.
 struct Transcript {
     speaker: Speaker,
     acked: Vec<AckedMessage>,
-    /// How many of them were acked during the cut; the one after these waited for the line.
+    /// The number of messages that were acked during the partition. The next message was waiting for the link's repair.
     during_cut: usize,
-    /// How many of the acks were provisional.
+    /// The number of acks that were provisional.
     provisional: usize,
 }
 
@@ -76,7 +78,7 @@ impl Speaker {
         let (mut acked, mut during_cut, mut provisional) = (Vec::new(), 0, 0);
         let who = format!("{:<9}  {:<5} in #{:<9}", self.office, self.person, self.room);
         for number in 1..=MOST {
-            // Number and time set it apart from all others, also from those of earlier cuts.
+            // The number and time make each text unique, even across earlier partitions.
             let now = chrono::DateTime::<chrono::Utc>::from(std::time::SystemTime::now()).format("%H:%M:%S");
             let text = format!("{} ({number}, {now})", PHRASES[(number + turn) % PHRASES.len()]);
             let began = Instant::now();
@@ -99,7 +101,7 @@ impl Speaker {
     }
 }
 
-/// The talk during one cut. Dropping it silences everybody.
+/// The demo traffic during one partition. Dropping this value stops all senders.
 pub(super) struct Talk {
     /// The office that the command named, and the office on the other side of the fault.
     pub(super) sides: [&'static str; 2],
@@ -115,13 +117,14 @@ impl Talk {
         Self { sides, began: Instant::now(), speaking: speaking.collect(), ended }
     }
 
-    /// Nobody begins another message; those under way go on.
+    /// Stops the senders from starting new messages. Messages in flight are still retried.
     pub(super) fn end(self) -> Self {
         self.ended.send_replace(true);
         self
     }
 
-    /// Waits until all acks are final, and looks for each message from the other side. The report starts with `repaired`.
+    /// Waits until all acks are final, and checks that each message can be read from the other side. The returned
+    /// report starts with `repaired`.
     pub(super) async fn check(self, setup: &DemoSetup, repaired: &str) -> Result<String> {
         let ([office, other], lasted) = (self.sides, self.began.elapsed().as_secs());
         let checking = async {
@@ -156,7 +159,8 @@ impl Talk {
     }
 }
 
-/// All events of the speaker's room, from the replica nearest to the other side once that has caught up.
+/// Reads all events of the sender's room through the office on the other side, waiting for the nearest replica to catch
+/// up.
 async fn read_from_afar(setup: &DemoSetup, speaker: &Speaker) -> Result<Vec<Event>> {
     let (client, room) = (setup.connect(speaker.person, speaker.other).await?, &speaker.room_id);
     let head = client.history(room, 0, u64::MAX, 1).await?.head_seq;

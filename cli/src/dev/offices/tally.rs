@@ -1,29 +1,29 @@
-//! Compares what somebody was told of their messages with what a room holds.
+//! Compares the acks that a sender received with the messages that a room contains.
 
 use std::fmt;
 
 use hansard_client::v1::Event;
 
-/// A message, and the seq that its ack named.
+/// A sent message, and the seq that its ack reported.
 pub(super) struct AckedMessage {
     pub(super) text: String,
     pub(super) seq: u64,
 }
 
-/// How many acked messages are not as they were promised.
+/// Counts the acked messages that violate the delivery guarantees.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Tally {
-    /// Not in the room.
+    /// Messages that are missing from the room.
     lost: usize,
-    /// There more than once.
+    /// Messages that appear more than once.
     doubled: usize,
-    /// At another seq than the ack's, or before a message that its writer had said earlier.
+    /// Messages whose seq differs from the ack's, or that precede an earlier message of the same sender.
     reordered: usize,
 }
 
 impl Tally {
-    /// Counts in what `sender` has said, one message after the other's ack and each with another text, against all
-    /// events of the room.
+    /// Checks the acked messages of `sender` against all events of the room, and counts the violations. Each message
+    /// must have a distinct text, and must have been sent after the previous message was acked.
     pub(super) fn add(&mut self, sender: &str, acked: &[AckedMessage], room: &[Event]) {
         let mut last = 0;
         for message in acked {
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn each_broken_promise_is_counted() {
+    fn lost_duplicated_and_reordered_messages_are_counted() {
         let (a, b, others) = (("carol", "a"), ("carol", "b"), ("dave", "b"));
         assert_eq!(tally([1, 3], &[a, others, b]), "0 lost, 0 duplicated, 0 reordered");
         assert_eq!(tally([1, 2], &[a, others]), "1 lost, 0 duplicated, 0 reordered");
