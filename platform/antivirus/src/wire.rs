@@ -11,24 +11,25 @@ use tokio::time::timeout;
 
 use crate::address::Address;
 
-/// How long a scanner may take to be there, and to take a piece of a file.
+/// The timeout for connecting, for sending one chunk, and for the response to a short request.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// How long it may look at a file once it has all of it. clamd gives up after two minutes; others are in its queue, too.
+/// The timeout for the verdict after the whole file is sent. clamd gives up on a file after two minutes, but other
+/// files may be queued ahead of it.
 const LOOKING: Duration = Duration::from_secs(600);
 
-/// Bytes of an answer's longest line, and of all its lines.
+/// The maximum length of one line of a response.
 const ANSWER: u64 = 16 << 10;
 
 pub(crate) type Reader = Box<dyn AsyncBufRead + Send + Unpin>;
 pub(crate) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 
-/// Why a scan reached no verdict.
+/// The reason that a scan gave no verdict.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// The scanner's side, in words.
+    /// The scanner or the connection to it failed.
     Scanner(String),
-    /// The file's.
+    /// The file could not be read.
     Content(io::Error),
 }
 
@@ -38,13 +39,12 @@ impl From<io::Error> for Failure {
     }
 }
 
-/// What came is no answer of such a scanner.
+/// Returns the error for a response that does not follow the scanner's protocol.
 pub(crate) fn garbage(answer: &[u8]) -> Failure {
     let shown: String = String::from_utf8_lossy(answer).chars().take(100).collect();
     Failure::Scanner(format!("unexpected response {shown:?}; check the scanner's address and protocol"))
 }
 
-/// Connects.
 pub(crate) async fn connect(address: &Address) -> Result<(Reader, Writer), Failure> {
     let opening = async {
         Ok::<(Reader, Writer), io::Error>(match address {
@@ -63,17 +63,17 @@ pub(crate) async fn connect(address: &Address) -> Result<(Reader, Writer), Failu
     Ok(within(PATIENCE, opening).await??)
 }
 
-/// Sends something whole.
+/// Writes all of `bytes`.
 pub(crate) async fn send(writer: &mut Writer, mut bytes: impl Buf) -> Result<(), Failure> {
     Ok(within(PATIENCE, writer.write_all_buf(&mut bytes)).await??)
 }
 
-/// Sends a piece between what goes before and after it.
+/// Writes `chunk` between its framing bytes `head` and `end`.
 pub(crate) async fn send_piece(writer: &mut Writer, head: &[u8], piece: Bytes, end: &[u8]) -> Result<(), Failure> {
     send(writer, Buf::chain(head, piece).chain(end)).await
 }
 
-/// Reads up to this byte, which is left out.
+/// Reads up to the delimiter `end`, and returns the bytes before it.
 pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Failure> {
     let mut found = Vec::new();
     reader.take(ANSWER).read_until(end, &mut found).await?;
@@ -87,7 +87,7 @@ pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Fai
     }
 }
 
-/// Reads so many bytes, and forgets them.
+/// Reads and discards exactly `bytes` bytes.
 pub(crate) async fn skip(reader: &mut Reader, bytes: u64) -> Result<(), Failure> {
     let came = tokio::io::copy(&mut reader.take(bytes), &mut tokio::io::sink()).await?;
     if came == bytes {
@@ -97,8 +97,8 @@ pub(crate) async fn skip(reader: &mut Reader, bytes: u64) -> Result<(), Failure>
     }
 }
 
-/// Sends a file and hears what is said of it, at the same time: who has seen enough says so and hangs up, and who sends it back does so while it
-/// comes. Also says whether all of it was taken.
+/// Sends a file and receives the response concurrently. A scanner may respond early and close the connection, or echo
+/// the file while it is still being sent. Also returns whether the whole file was sent.
 pub(crate) async fn exchange<T>(
     sending: impl Future<Output = Result<(), Failure>>,
     hearing: impl Future<Output = Result<T, Failure>>,
@@ -116,7 +116,7 @@ pub(crate) async fn exchange<T>(
     Ok((within(LOOKING, hearing).await??, sent.is_ok()))
 }
 
-/// Waits for an answer to something short.
+/// Waits for the response to a short request.
 pub(crate) async fn answer<T>(hearing: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     within(PATIENCE, hearing).await?
 }

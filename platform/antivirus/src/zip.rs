@@ -1,18 +1,17 @@
 //! Writes uncompressed ZIP archives, with which a scanner is tested.
 
-/// What goes before a member's bytes in an archive, and what is after the last of them.
+/// Builds the headers and the central directory of an archive. The caller supplies the members' content.
 pub(crate) struct Archive {
     bytes: u64,
     directory: Vec<u8>,
     members: u16,
 }
 
-/// A member.
 pub(crate) struct Member<'a> {
     pub(crate) name: &'a str,
     pub(crate) bytes: u32,
     pub(crate) crc: u32,
-    /// Whether the archive says that it needs a password.
+    /// Whether the member is flagged as password-protected.
     pub(crate) encrypted: bool,
 }
 
@@ -21,11 +20,11 @@ impl Archive {
         Self { bytes: 0, directory: Vec::new(), members: 0 }
     }
 
-    /// What goes before the bytes of the next member.
+    /// Adds a member, and returns the local header that must precede its content.
     pub(crate) fn member(&mut self, member: &Member<'_>) -> Vec<u8> {
         let Member { name, bytes, crc, encrypted } = member;
         let mut common = Vec::new();
-        // Version 2.0, stored as it is, in 2026.
+        // Version 2.0, the flags, method "stored", and a date in 2026.
         [20, u16::from(*encrypted), 0, 0, 0x5c21].iter().for_each(|part: &u16| common.extend(part.to_le_bytes()));
         [*crc, *bytes, *bytes].iter().for_each(|part| common.extend(part.to_le_bytes()));
         common.extend((name.len() as u16).to_le_bytes());
@@ -41,7 +40,7 @@ impl Archive {
         head
     }
 
-    /// What is after the last member.
+    /// Returns the central directory and the end record, which follow the last member.
     pub(crate) fn end(mut self) -> Vec<u8> {
         let length = self.directory.len() as u32;
         self.directory.extend(*b"PK\x05\x06\0\0\0\0");
@@ -54,19 +53,20 @@ impl Archive {
     }
 }
 
-/// An archive of one file.
+/// Builds an archive that contains one file.
 pub(crate) fn of(name: &str, content: &[u8], encrypted: bool) -> Vec<u8> {
     let mut archive = Archive::new();
     let member = Member { name, bytes: content.len() as u32, crc: crc32(content), encrypted };
     [archive.member(&member), content.to_vec(), archive.end()].concat()
 }
 
-/// The checksum that archives have.
+/// Computes the CRC-32 that ZIP, 7z and xz use.
 pub(crate) fn crc32(bytes: &[u8]) -> u32 {
     !bytes.iter().fold(!0, |sum, byte| zero_byte(sum ^ u32::from(*byte)))
 }
 
-/// The checksum of so many zeros, without looking at each: what a byte of them does to it is linear, so that doing it twice is one step, too.
+/// Computes the CRC-32 of `count` zero bytes in logarithmic time. A zero byte transforms the CRC linearly, so the
+/// transformation's matrix can be squared repeatedly.
 pub(crate) fn crc32_of_zeros(mut count: u64) -> u32 {
     let mut step: [u32; 32] = std::array::from_fn(|bit| zero_byte(1 << bit));
     let mut sum = !0;
@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn checksums_are_those_of_archives() {
+    fn crc32_matches_check_value_and_zero_shortcut() {
         assert_eq!(crc32(b"123456789"), 0xcbf4_3926);
         for count in [0, 1, 2, 255, 100_000] {
             assert_eq!(crc32_of_zeros(count), crc32(&vec![0; count as usize]), "{count}");

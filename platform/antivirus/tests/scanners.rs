@@ -1,6 +1,6 @@
-//! Scanners as companies have them: they find what is hidden, and what they can't look at is never clean.
+//! Tests against real scanners: hidden viruses are found, and a file that cannot be scanned is never reported as clean.
 
-// What the servers offer is public to the tests of other crates.
+// The `servers` module is also included by the tests of other crates, which need its items to be public.
 #![allow(unreachable_pub)]
 
 mod servers;
@@ -26,7 +26,7 @@ async fn scan(scanner: &Scanner, content: &[u8]) -> Result<Verdict, ScanError> {
 
 // Promise files-are-scanned.
 #[tokio::test]
-async fn the_harmless_file_is_found_behind_100_mb_and_clean_files_are_clean() {
+async fn scanners_find_eicar_and_pass_clean_files() {
     let mut clamd = Clamd::start(SAFE);
     let icap = Icap::start(&clamd);
     for address in [clamd.socket(), clamd.address(), icap.address("avscan")] {
@@ -37,7 +37,7 @@ async fn the_harmless_file_is_found_behind_100_mb_and_clean_files_are_clean() {
         for clean in [&b""[..], b"x", b"Hello.", &[7; 3000], b"MZ, and no program", b"%PDF-1.4 no page"] {
             assert_eq!(scan(&scanner, clean).await.unwrap(), Verdict::Clean, "{address}: {clean:?}");
         }
-        // Debian's clamd has no unpacker for these, and calls them clean.
+        // Debian's clamd cannot unpack RAR archives, and reports them as clean.
         let rar = b"Rar!\x1a\x07\x01\x00 and what follows";
         assert!(
             matches!(scan(&scanner, rar).await.unwrap(), Verdict::Unscannable(why) if why.contains("RAR")),
@@ -49,7 +49,7 @@ async fn the_harmless_file_is_found_behind_100_mb_and_clean_files_are_clean() {
         let cut = scanner.scan(7, || vec![Bytes::from_static(b"Hello.")].into_iter()).await;
         assert!(matches!(cut, Err(ScanError::Content(_))), "{cut:?}");
     }
-    // This one lets whatever is above 5 MB pass unseen, and is caught at it.
+    // This service passes files above 5 MB without scanning them, which the self-test detects.
     let small = scanner(&icap.address("virus_scan"), 10 << 20);
     assert!(matches!(small.prove().await, Ok(Some(_))));
     clamd.kill();
@@ -57,16 +57,16 @@ async fn the_harmless_file_is_found_behind_100_mb_and_clean_files_are_clean() {
     assert!(matches!(away, Err(ScanError::Unavailable { .. })), "{away:?}");
 }
 
-// Promise files-are-scanned: A scanner that lets something pass unseen gives no verdicts.
+// Promise files-are-scanned: A scanner that passes unscanned files fails the self-test.
 #[tokio::test]
-async fn a_scanner_that_lets_something_pass_is_told_what_to_change() {
+async fn self_test_names_the_missing_clamd_setting() {
     for (without, remedy) in [
         ("AlertEncrypted yes", "AlertEncrypted"),
         ("AlertExceedsMax yes", "AlertExceedsMax"),
         ("StreamMaxLength 120M", ""),
     ] {
         let clamd = Clamd::start(&SAFE.replace(without, ""));
-        // clamd's own StreamMaxLength is 100 MB.
+        // clamd's default StreamMaxLength is 100 MB.
         match (scanner(&clamd.socket(), 101 << 20).prove().await, remedy) {
             (Ok(Some(why)), "") => assert!(why.contains("StreamMaxLength"), "{why}"),
             (Err(ProofError::Unfit { remedy: told, .. }), remedy) if !remedy.is_empty() => {
@@ -78,7 +78,7 @@ async fn a_scanner_that_lets_something_pass_is_told_what_to_change() {
 }
 
 #[tokio::test]
-async fn what_clamd_does_not_open_is_not_clean_within_what_it_opens() {
+async fn unsupported_archive_inside_supported_one_is_unscannable() {
     let clamd = Clamd::start(SAFE);
     let scanner = scanner(&clamd.socket(), 1 << 20);
     scanner.prove().await.unwrap();
@@ -86,7 +86,7 @@ async fn what_clamd_does_not_open_is_not_clean_within_what_it_opens() {
         let entries = std::fs::read_dir(format!("{}/tests/samples/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap();
         entries.map(|entry| entry.unwrap().path()).map(|path| (std::fs::read(&path).unwrap(), path))
     };
-    // The files are kept with all bits turned, as other scanners would find the harmless file in them.
+    // The samples are stored with all bits inverted, so that other scanners do not find the EICAR test file in them.
     let verdict =
         async |turned: Vec<u8>| scan(&scanner, &Vec::from_iter(turned.iter().map(|byte| !byte))).await.unwrap();
     for (file, path) in samples("hiding") {
@@ -101,8 +101,8 @@ async fn what_clamd_does_not_open_is_not_clean_within_what_it_opens() {
     }
 }
 
-/// An ICAP service that answers by a bare page of refusal whatever has the harmless file, a ZIP archive or the word
-/// "refused" in it. With `names_viruses` it says so of the harmless file by itself.
+/// Runs an ICAP service that returns a bare 403 page for a file that contains the EICAR test file, a ZIP archive or the
+/// word "refused". With `names_viruses`, it names the threat if the file starts with the EICAR test file.
 async fn refuse_by_pages(listener: TcpListener, names_viruses: bool) {
     loop {
         let (mut stream, _) = listener.accept().await.unwrap();
@@ -128,7 +128,7 @@ async fn refuse_by_pages(listener: TcpListener, names_viruses: bool) {
 }
 
 #[tokio::test]
-async fn what_is_refused_without_a_reason_can_be_released_unless_it_can_only_be_a_virus() {
+async fn unexplained_block_is_unscannable_if_scanner_names_viruses() {
     for names_viruses in [true, false] {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let scanner = scanner(&format!("icap://{}/avscan", listener.local_addr().unwrap()), 10_000);
@@ -146,7 +146,7 @@ async fn what_is_refused_without_a_reason_can_be_released_unless_it_can_only_be_
     }
 }
 
-/// A file at whose middle the scanner is killed.
+/// Content that kills the scanner when half of it has been sent.
 struct Deadly<'a>(&'a mut Clamd, u32);
 
 impl Content for Deadly<'_> {
@@ -161,7 +161,7 @@ impl Content for Deadly<'_> {
 
 // Promise files-are-scanned.
 #[tokio::test]
-async fn who_is_killed_half_way_or_talks_nonsense_gives_no_verdict() {
+async fn killed_or_garbled_scanner_gives_no_verdict() {
     let mut clamd = Clamd::start(SAFE);
     let scanner_there = scanner(&clamd.address(), LARGEST);
     let mut deadly = Some(Deadly(&mut clamd, 0));
@@ -179,7 +179,7 @@ async fn who_is_killed_half_way_or_talks_nonsense_gives_no_verdict() {
             .cycle()
         {
             let (mut stream, _) = listener.accept().await.unwrap();
-            // Whoever is not heard out may be gone.
+            // The client may already have disconnected.
             let _ = stream.write_all(answer.as_bytes()).await;
         }
     });

@@ -3,22 +3,23 @@
 use super::{deflate, pdf};
 use crate::packing::Packing;
 
-/// What the documents of Office up to 2003 begin with, and later ones that have a password.
+/// The signature of Office documents up to 2003, and of later ones that are password-protected.
 pub(super) const COMPOUND_FILE: &[u8] = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1";
-/// The stream that holds a later document, by its name in UTF-16.
+/// The UTF-16 name of the stream that holds an encrypted document of Office 2007 or later.
 pub(super) const ENCRYPTED_PACKAGE: &[u8] = b"E\0n\0c\0r\0y\0p\0t\0e\0d\0P\0a\0c\0k\0a\0g\0e\0\0\0";
-/// The first record of a workbook; if it has a password, that of the password follows it.
+/// The first record of an Excel workbook. In a password-protected workbook, the password record follows.
 pub(super) const WORKBOOK: &[u8] = b"\x09\x08\x10\0\0\x06\x05\0";
-/// How the record of its last user marks a presentation that has a password.
+/// Marks a password-protected presentation in its "current user" record.
 pub(super) const ENCRYPTED_PRESENTATION: &[u8] = b"\x14\0\0\0\xdf\xc4\xd1\xf3";
-/// What the manifest of an OpenDocument file says of parts that have a password.
+/// Marks an encrypted part in the manifest of an OpenDocument file.
 const ENCRYPTED_PART: &[u8] = b"<manifest:encryption-data";
-/// The key by which the trailer of a PDF document says how it is encrypted.
+/// The key in a PDF trailer that describes the document's encryption.
 const ENCRYPTED_PDF: &[u8] = b"/Encrypt";
-/// What the last sector of a disk image of macOS begins with: its name, version and length.
+/// The start of the last sector of a macOS disk image: magic, version and length.
 const APPLE_IMAGE: &[u8] = b"koly\0\0\0\x04\0\0\x02\0";
 
-/// Whether one of the signatures that count everywhere may begin with these bytes, be it one of what is unpacked.
+/// A fast filter: returns whether `bytes` could start a signature that is matched at any offset. This includes the
+/// signatures of the formats that are unpacked.
 pub(super) fn may_begin(bytes: &[u8]) -> bool {
     matches!(
         bytes,
@@ -42,26 +43,26 @@ pub(super) fn may_begin(bytes: &[u8]) -> bool {
     )
 }
 
-/// How a file is packed that begins so.
+/// Detects the packings whose signatures are matched only at the start of a file.
 pub(super) fn at_start(head: &[u8]) -> Option<Packing> {
     match head {
         [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => Some(Packing::Zstandard),
-        // Properties, a size of the dictionary, and the length of the content, if that is known.
+        // The properties, the dictionary size, and the content length (all ones if unknown).
         [0x5d, 0, _, _, 0..0x10, _, _, _, _, _, 0, 0, 0, ..]
         | [0x5d, 0, _, _, 0..0x10, _, _, _, _, _, 0xff, 0xff, 0xff, ..] => Some(Packing::Lzma),
-        // LZ4, compress, lzip, Windows' images, and ACE.
+        // LZ4, compress, lzip, Windows images (WIM) and ACE.
         [4, 0x22, 0x4d, 0x18, ..]
         | [0x1f, 0x9d, 0x89..=0x90, ..]
         | [b'L', b'Z', b'I', b'P', 1, ..]
         | [b'M', b'S', b'W', b'I', b'M', 0, ..]
         | [_, _, _, _, 0, _, _, b'*', b'*', b'A', b'C', b'E', b'*', b'*', ..] => Some(Packing::Rare),
         [0x1f, 0x8b, 8, ..] if deflate::gzip_header_bytes(head).is_none() => Some(Packing::Rare),
-        // An ar archive, as Debian's packages are. Libraries of programs begin with a table of their symbols.
+        // An ar archive, such as a Debian package. Static libraries, which start with a symbol table, are exempt.
         [b'!', b'<', b'a', b'r', b'c', b'h', b'>', b'\n', name @ ..] => {
             let is_library = [&b"/ "[..], b"__.SYMDEF", b"#1/"].iter().any(|table| name.starts_with(table));
             (!is_library && !name.is_empty()).then_some(Packing::Rare)
         }
-        // ARJ, LHA, ALZ, EGG, xar, and what Windows' compress.exe makes.
+        // ARJ, LHA, ALZ, EGG, xar, and the output of Windows' compress.exe.
         [0x60, 0xea, _, 0..=10, _, _, _, _, _, _, 2, ..]
         | [_, _, b'-', b'l', b'h' | b'z', _, b'-', _, _, _, _, _, _, _, _, _, _, _, _, _, 0..=3, ..]
         | [b'A', b'L', b'Z', 1, ..]
@@ -72,7 +73,8 @@ pub(super) fn at_start(head: &[u8]) -> Option<Packing> {
     }
 }
 
-/// What these bytes tell wherever they are. `is_office`: a compound file has begun before them.
+/// Detects the packings whose signatures are matched at any offset. `is_office` means that a compound file began
+/// earlier in the stream.
 pub(super) fn anywhere(head: &[u8], is_office: bool) -> Option<Packing> {
     if is_rar(head) {
         Some(Packing::Rar)
@@ -95,7 +97,7 @@ pub(super) fn is_binhex(line: &[u8]) -> bool {
     line.starts_with(b"(This file must be converted with BinHex")
 }
 
-/// Whether this part of a compound file says that the document has a password.
+/// Returns whether this part of a compound file marks the document as password-protected.
 fn tells_of_password(head: &[u8]) -> bool {
     let is_text =
         head.starts_with(b"\xec\xa5") && matches!(head.get(11..), Some([flags, 0xbf | 0xc1, 0, ..]) if flags & 1 == 1);

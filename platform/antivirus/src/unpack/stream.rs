@@ -1,9 +1,9 @@
 //! Searches a byte stream (the file itself, or an unpacked part of it) for format signatures, and follows the
 //! containers that they start.
 //!
-//! Long signatures are looked for everywhere, so it does not matter what holds them uncompressed: a tar archive, an
-//! image of a disk, a program that unpacks itself. Short ones would be in every large file by chance, and count only
-//! where a file or a member of an archive begins.
+//! Long signatures are matched at any offset, so they are found inside every uncompressed container, such as a tar
+//! archive, a disk image or a self-extracting program. Short signatures would occur by chance in every large file, so
+//! they are matched only at the start of a file or archive member.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -18,21 +18,21 @@ use super::xz::{self, Xz};
 use super::{DEEPEST, FileState, PIECE, StreamPath};
 use crate::packing::Packing;
 
-/// Bytes by which what begins at a place is known; gzip's header has the name of the file.
+/// The number of bytes needed to identify a format. It must cover a gzip header, which includes the file name.
 const LOOKAHEAD: usize = 1_024;
-/// Bytes from tar's signature to the content of the member.
+/// The distance from tar's signature to the member's content.
 const REST_OF_TAR_HEADER: u64 = 255;
-/// Bytes of memory that are counted for the table of contents of an archive while it is read.
+/// The memory reserved while an archive's table of contents is read.
 const TABLE_BYTES: u64 = 4 << 20;
 
-/// What begins at a place.
+/// The kind of data that is expected to start at an offset.
 #[derive(Clone, Copy)]
 enum Start {
     File,
     Deflate,
 }
 
-/// What consumes the next bytes in place of the search for signatures. Tables know where their archive begins.
+/// A reader that consumes the next bytes instead of the signature search. The `u64` is the offset of the archive.
 enum Consumer {
     Part(Box<Part>),
     SevenZip(u64, Tail),
@@ -42,17 +42,18 @@ enum Consumer {
 /// The state of the search through the file itself, or through an unpacked part of it.
 pub(super) struct Stream {
     place: StreamPath,
-    /// Bytes that wait for those behind them, and where the first of them is.
+    /// Input that is held back until enough lookahead has arrived. `offset` is the position of its first byte.
     pending: Vec<u8>,
     offset: u64,
-    /// What headers have announced. They reach 128 KiB ahead at most.
+    /// The offsets at which headers have announced data. They are at most about 128 KiB ahead.
     starts: BTreeMap<u64, Start>,
-    /// Those of one archive that are still to come, and where that begins.
+    /// The remaining folders of the archive that begins at `archive_offset`.
     folders: VecDeque<Folder>,
     archive: u64,
     is_office: bool,
     within: Option<Consumer>,
-    /// Text that is decoded beside the search, as it may be no e-mail at all: by MIME, and by uuencode.
+    /// The MIME and uuencode decoders. They run alongside the signature search, because the data may not be an e-mail
+    /// at all.
     mime: Option<Box<Part>>,
     uuencoded: Option<Box<Part>>,
 }
@@ -78,14 +79,14 @@ impl Stream {
         self.look(LOOKAHEAD, found);
     }
 
-    /// A file may begin with the next byte that is taken.
+    /// Marks the next input byte as the possible start of a file.
     pub(super) fn expect_file(&mut self) {
         self.announce(self.pending.len() as u64, Start::File);
     }
 
     pub(super) fn finish(mut self, found: &mut FileState) {
         self.look(0, found);
-        // What has not ended by now is cut, or one volume of several.
+        // A container that has not ended by now is truncated, or is one of several volumes.
         match self.within {
             Some(Consumer::Part(part)) => {
                 part.break_off(found);
@@ -101,7 +102,7 @@ impl Stream {
         [self.mime, self.uuencoded].into_iter().flatten().for_each(|text| text.finish(found));
     }
 
-    /// Goes through what is pending, but for its last `spared` bytes.
+    /// Processes the pending input, except for its last `lookahead` bytes.
     fn look(&mut self, spared: usize, found: &mut FileState) {
         let mut pending = std::mem::take(&mut self.pending);
         let (mut at, end) = (0, pending.len().saturating_sub(spared));
@@ -123,7 +124,7 @@ impl Stream {
         self.pending = pending;
     }
 
-    /// Returns how many of the bytes belong to what has begun before, `most` at most.
+    /// Feeds up to `max_bytes` to the active consumer, and returns how many it consumed.
     fn go_on(&mut self, within: Consumer, bytes: &[u8], most: usize, found: &mut FileState) -> usize {
         let taken = match within {
             Consumer::Part(mut part) => {
@@ -159,14 +160,14 @@ impl Stream {
                 taken
             }
         };
-        // Programs for RAR search a file for their signature, whatever else the bytes around it seem to be.
+        // RAR tools search the whole file for their signature, whatever the surrounding bytes appear to be.
         if (0..taken).any(|at| signatures::is_rar(&bytes[at..])) {
             found.packings.add(Packing::Rar);
         }
         taken
     }
 
-    /// Notes for the next reading what the header of a 7z archive says.
+    /// Stores the folders from a 7z header for the next pass.
     fn learn(&self, archive: u64, tail: &Tail, found: &mut FileState) {
         if !found.spend(seven_zip::HEADER_BYTES) {
             return;
@@ -180,19 +181,19 @@ impl Stream {
 
     fn expect_folders(&mut self, archive: u64, folders: Vec<Folder>, found: &mut FileState) {
         if !self.folders.is_empty() {
-            // This archive lies between the folders of another one.
+            // This archive lies between the folders of another archive.
             found.packings.add(Packing::Damaged);
         }
         (self.archive, self.folders) = (archive, folders.into());
     }
 
-    /// Looks at what begins here; returns how many bytes it is to the next place of interest, `most` at most.
+    /// Inspects the current offset. Returns the distance to the next offset of interest, up to `max_bytes`.
     fn step(&mut self, bytes: &[u8], most: usize, found: &mut FileState) -> usize {
         let head = &bytes[..bytes.len().min(LOOKAHEAD)];
         self.begin_folder(found);
         while let Some(first) = self.starts.first_entry().filter(|first| *first.key() <= self.offset) {
             match first.remove_entry() {
-                // What has announced it was no header, as a compressed part went over it.
+                // A compressed part covers this offset, so the header that announced it was a false match.
                 (offset, _) if offset < self.offset || self.within.is_some() => {}
                 (_, Start::File) => {
                     signatures::at_start(head).into_iter().for_each(|packing| found.packings.add(packing));
@@ -226,7 +227,7 @@ impl Stream {
         self.within = self.part(unpacker, sizes, found).map(Consumer::Part);
     }
 
-    /// A part that begins here, if one more may be looked into.
+    /// Creates a part at the current offset, unless the work budget or the depth limit is exceeded.
     fn part(&self, unpacker: Box<dyn Unpacker>, sizes: Vec<u64>, found: &mut FileState) -> Option<Box<Part>> {
         let is_allowed = found.spend(PIECE as u64) && found.allow(self.place.len() < DEEPEST);
         is_allowed.then(|| Part::new(unpacker, [&self.place[..], &[(self.offset, 0)]].concat(), sizes))
@@ -270,19 +271,19 @@ impl Stream {
         let number = |at: usize| u64::from(u16::from_le_bytes([header[at], header[at + 1]]));
         let (is_encrypted, to_content) = (number(6) & 1 == 1, 30 + number(26) + number(28));
         match number(8) {
-            // Scanners tell of these. No header asks for a later version of the format than 6.3.
+            // Scanners report encrypted members themselves. No valid header requires a format version above 6.3.
             0..=99 if is_encrypted && header[4] <= 63 => found.packings.add(Packing::Password),
             _ if is_encrypted => {}
             0 => self.announce(to_content, Start::File),
             8 => self.announce(to_content, Start::Deflate),
             14 => found.packings.add(Packing::ZipByLzma),
             1..=6 | 9 | 10 | 16 | 18..=20 | 92..=99 => found.packings.add(Packing::Zip),
-            // bzip2, which has a signature of its own; or no method at all, and so no header.
+            // Either bzip2, which has its own signature, or an unknown method, which means that this is not a header.
             _ => {}
         }
     }
 
-    /// A PDF document need not say which of its streams are attachments, so all are unpacked.
+    /// A PDF document need not mark which of its streams are attachments, so all streams are unpacked.
     fn look_at_pdf_stream(&mut self, ahead: u64, content: &[u8]) {
         if deflate::begins_zlib(content) {
             self.announce(ahead + 2, Start::Deflate);
@@ -291,7 +292,8 @@ impl Stream {
         }
     }
 
-    /// Encoded text lasts until the next begins: what it decodes to behind its true end does no harm.
+    /// Starts a decoder if `line` announces encoded text. A decoder runs until the next one starts, since its output
+    /// past the real end of the text is harmless.
     fn look_at_line(&mut self, line: &[u8], found: &mut FileState) {
         let ended = if let Some(body) = mail::body_behind(line) {
             let part = self.part(Box::new(body), Vec::new(), found);

@@ -9,7 +9,7 @@ use crate::zip;
 
 mod containers;
 
-/// An archive that 7-Zip has made of two short texts, by the method that it is named after.
+/// Loads an archive of two short texts that was made with 7-Zip. The name is the compression method.
 macro_rules! by_7zip {
     ($name:literal) => {
         include_bytes!(concat!("../../tests/samples/", $name, ".7z")).to_vec()
@@ -25,7 +25,7 @@ fn found_in_pieces(file: &[u8], size: usize) -> Vec<Packing> {
     Packing::ALL.into_iter().filter(|packing| packings.has(*packing)).collect()
 }
 
-/// What is found, however the file is cut into pieces.
+/// Returns the packings detected in `file`, and asserts that the chunk size does not affect the result.
 fn found(file: &[u8]) -> Vec<Packing> {
     let whole = found_in_pieces(file, usize::MAX);
     for size in [1, 7, 1_500] {
@@ -34,7 +34,7 @@ fn found(file: &[u8]) -> Vec<Packing> {
     whole
 }
 
-/// A member of a ZIP archive as it is written into a pipe, with its length behind it.
+/// Builds a ZIP member as it is written to a pipe, with its length after the content.
 fn streamed(method: u8, content: &[u8]) -> Vec<u8> {
     let header = [&b"PK\x03\x04\x14\0\x08\0"[..], &[method], &[0; 17], &[1, 0, 0, 0, b'a']].concat();
     [&header[..], content, b"PK\x07\x08............"].concat()
@@ -66,7 +66,7 @@ fn compound(part: &[u8]) -> Vec<u8> {
     [COMPOUND_FILE, &[0; 504], part, &[0; 1_200]].concat()
 }
 
-/// What a text of Word 97 begins with.
+/// Builds the start of a Word 97 document.
 fn word(flags: u8) -> Vec<u8> {
     compound(&[0xec, 0xa5, 0xc1, 0, 0, 0, 9, 4, 0, 0, 0xf0, flags, 0xbf, 0])
 }
@@ -99,7 +99,7 @@ fn samples() -> Vec<(Packing, Vec<u8>)> {
     tried.chain(others).collect()
 }
 
-/// A file by itself, and within other ones.
+/// Returns `file` itself, and `file` nested in various containers.
 fn wrapped(file: &[u8]) -> [(&'static str, Vec<u8>); 9] {
     [
         ("itself", file.to_vec()),
@@ -116,7 +116,7 @@ fn wrapped(file: &[u8]) -> [(&'static str, Vec<u8>); 9] {
 
 // Promise files-are-scanned.
 #[test]
-fn packings_are_found_as_they_are_and_within_archives() {
+fn packings_are_detected_directly_and_inside_archives() {
     for (number, (packing, sample)) in samples().into_iter().enumerate() {
         for (how, file) in wrapped(&sample) {
             assert_eq!(found(&file), [packing], "sample {number}, {how}");
@@ -125,7 +125,7 @@ fn packings_are_found_as_they_are_and_within_archives() {
 }
 
 #[test]
-fn ordinary_files_have_none() {
+fn ordinary_files_have_no_packing() {
     let text = "A RAR archive begins with Rar!, says the manual of mustard makers. ".repeat(50).into_bytes();
     let short = [&b""[..], b"x", b"PK\x03\x04", b"\x1f\x8b\x08\0 no archive at all", &[0; 5_000], ENCRYPTED_PACKAGE];
     let program = [seven_zip::SIGNATURE, &[1; 100]].concat();
@@ -138,7 +138,7 @@ fn ordinary_files_have_none() {
 }
 
 #[test]
-fn what_is_too_deep_or_too_large_to_be_looked_into_is_told() {
+fn exceeding_depth_or_size_limit_is_reported() {
     let nested = |depth: usize| (0..depth).fold(b"text".to_vec(), |inner, _| deflated(&inner));
     assert_eq!(found(&nested(DEEPEST)), []);
     assert_eq!(found(&nested(DEEPEST + 1)), [Packing::TooMuch]);
@@ -149,7 +149,7 @@ fn what_is_too_deep_or_too_large_to_be_looked_into_is_told() {
 }
 
 #[test]
-fn no_damaged_7z_archive_ends_the_process_or_hides_what_follows() {
+fn damaged_7z_does_not_panic_or_hide_later_data() {
     let rar = Packing::Rar.sample().unwrap();
     for sample in [by_7zip!("bcj2"), by_7zip!("deflate"), by_7zip!("lzma2")] {
         for (at, change) in (0..sample.len()).flat_map(|at| [1, 0x80, 0xff].map(|change| (at, change))) {

@@ -7,25 +7,25 @@ use super::part::{Input, NextStep, Step, Unpacker};
 use crate::zip::crc32;
 
 const SIGNATURE: &[u8] = b"\xfd7zXZ\0";
-/// Bytes of a stream's header, and of its footer.
+/// The size of a stream's header, and also of its footer.
 const HEADER_BYTES: usize = 12;
 
-/// Whether a stream begins here, and not only its signature, as programs have it that know the format.
+/// Returns whether `head` starts an xz stream. The checksum rules out programs that merely contain the signature.
 pub(super) fn begins(head: &[u8]) -> bool {
     head.starts_with(SIGNATURE) && head.len() >= HEADER_BYTES && crc32(&head[6..8]).to_le_bytes() == head[8..12]
 }
 
 #[derive(Default)]
 pub(super) struct Xz {
-    /// None between streams.
+    /// `None` between streams.
     index: Option<Index>,
     block: Option<Block>,
     memory: u64,
 }
 
-/// What tells how long the index of a stream is.
+/// The counts that determine the length of a stream's index.
 struct Index {
-    /// Bytes of the checksum behind each block.
+    /// The size of the checksum after each block.
     check_bytes: u64,
     blocks: u64,
     record_bytes: u64,
@@ -42,7 +42,7 @@ impl Unpacker for Xz {
         if let (Some(index), Some(block)) = (&mut self.index, &mut self.block) {
             let done = block.decoder.process(input.bytes, piece, Action::Run).ok()?;
             let mut taken = done.bytes_consumed;
-            // The window grows with what is unpacked.
+            // The window grows with the output.
             self.memory = self.memory.max(block.decoder.total_out().next_power_of_two().min(block.window.into()));
             if done.status == Status::StreamEnd {
                 let bytes = block.header_bytes + block.decoder.total_in();
@@ -90,14 +90,15 @@ impl Block {
     fn of(header: &[u8]) -> Option<Self> {
         let [_, flags, rest @ ..] = header else { return None };
         let mut rest = rest;
-        // Its sizes, packed and unpacked, may be named.
+        // Skip the optional packed and unpacked sizes.
         for _ in 0..(flags >> 6).count_ones() {
             rest = &rest[rest.iter().position(|byte| *byte < 0x80)? + 1..];
         }
         let mut filters = Vec::new();
         for _ in 0..flags & 3 {
             let filter_type = FilterType::try_from(u64::from(*rest.split_off_first()?)).ok()?;
-            // These are newer than the library that clamd has, which calls clean what it fails at.
+            // These filters are newer than clamd's xz library, and clamd reports a file that it fails to decode as
+            // clean.
             if matches!(filter_type, FilterType::BcjArm64 | FilterType::BcjRiscv) {
                 return None;
             }
@@ -118,7 +119,7 @@ impl Block {
     }
 }
 
-/// Numbers are written with seven bits in a byte.
+/// Returns the encoded length of a variable-length integer, which has seven bits per byte.
 fn number_bytes(number: u64) -> u64 {
     u64::from(number.max(1).ilog2() / 7 + 1)
 }

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Makes the folders `hiding`, `ordinary` and `closed` anew, by the programs that people make such files with.
+"""Regenerates the folders `hiding`, `ordinary` and `closed` with the usual tool for each format.
 
-It needs Debian's p7zip-full, xz-utils, bzip2, gcab, libarchive-tools, qpdf, sharutils, zstd, arj and binutils. The files are
-stored with all bits turned, as some hold the EICAR test file and scanners of source code would object to them.
+Needs Debian's p7zip-full, xz-utils, bzip2, gcab, libarchive-tools, qpdf, sharutils, zstd, arj and binutils. The
+files are stored with all bits inverted, because some contain the EICAR test file and source code scanners would flag
+them.
 """
 
 import re
@@ -16,7 +17,7 @@ from email.message import EmailMessage
 from pathlib import Path
 
 HERE = Path(__file__).parent
-HARMLESS = b"*H+H$!ELIF-TSET-SURIVITNA-DRADNATS-RACIE$}7)CC7)^P(45XZP\\4[PA@%P!O5X"[::-1]
+EICAR = b"*H+H$!ELIF-TSET-SURIVITNA-DRADNATS-RACIE$}7)CC7)^P(45XZP\\4[PA@%P!O5X"[::-1]
 
 # Each command packs the folder `in` into the file `out`.
 TAR = "tar -c --sort=name --owner=0 --group=0 -b 1 in"
@@ -62,14 +63,14 @@ def run(command: str, members: dict[str, bytes]) -> bytes:
 
 
 def rar() -> bytes:
-    """The harmless file in a RAR archive of the old kind, for which there is no free program."""
+    """Builds a pre-RAR5 archive of the EICAR test file, since no free tool writes this format."""
 
     def block(kind: int, flags: int, rest: bytes) -> bytes:
         head = struct.pack("<BHH", kind, flags, 7 + len(rest)) + rest
         return struct.pack("<H", zlib.crc32(head) & 0xFFFF) + head
 
-    about = struct.pack("<IIBIIBBHI", 68, 68, 3, zlib.crc32(HARMLESS), 0x5C210000, 20, 0x30, 9, 0x81A4) + b"eicar.com"
-    return b"Rar!\x1a\x07\0" + block(0x73, 0, bytes(6)) + block(0x74, 0x8000, about) + HARMLESS + block(0x7B, 0x4000, b"")
+    header = struct.pack("<IIBIIBBHI", 68, 68, 3, zlib.crc32(EICAR), 0x5C210000, 20, 0x30, 9, 0x81A4) + b"eicar.com"
+    return b"Rar!\x1a\x07\0" + block(0x73, 0, bytes(6)) + block(0x74, 0x8000, header) + EICAR + block(0x7B, 0x4000, b"")
 
 
 def zipped(method: int, content: bytes) -> bytes:
@@ -91,7 +92,7 @@ def mail(encoding: str, members: dict[str, bytes]) -> EmailMessage:
 
 def containers(members: dict[str, bytes]) -> dict[str, bytes]:
     files = {name: run(command, members) for name, command in CONTAINERS.items()}
-    # The filter of an attachment comes before its parameters, as clamd needs it.
+    # Move each attachment's filter before its parameters, where clamd can find it.
     files["pdf"] = re.sub(rb"(/Params <<.*?) (/Filter /FlateDecode)", rb"\2 \1", files["pdf"])
     short = {name: content for name, content in members.items() if name != "a.txt"}
     files["base64.eml"] = mail("base64", short).as_bytes()
@@ -110,13 +111,13 @@ def store(folder: str, files: dict[str, bytes]) -> None:
 
 
 def main() -> None:
-    # More than a block of CAB, and calls of a program, which the filters of 7z and xz change.
+    # a.txt is larger than one CAB block. b.bin has x86 call instructions, which the filters of 7z and xz rewrite.
     ordinary = {"a.txt": b"All work and no play. " * 1_900, "b.bin": b"\xe8\x10\0\0\0\x90\xe9\x20\0\0\0" * 9}
     ordinary["c.zip"] = zipped(zipfile.ZIP_DEFLATED, b"Some text. " * 50)
     ordinary["d.xz"] = run("xz -0 <in/b.bin >out", ordinary)
     hiding = ordinary | {
         "e.zip": zipped(zipfile.ZIP_DEFLATED, rar()),
-        "f.zip": zipped(zipfile.ZIP_LZMA, HARMLESS),
+        "f.zip": zipped(zipfile.ZIP_LZMA, EICAR),
         "g.docx": b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + bytes(504) + "EncryptedPackage\0".encode("utf-16-le"),
         "h.zst": run("zstd <in/a.txt >out", ordinary),
     }

@@ -1,4 +1,4 @@
-//! Scanners as companies have them: Debian's clamd and c-icap, ordinary processes with folders and ports of their own, which listen on loopback.
+//! Runs Debian's clamd and c-icap for tests. Each process has its own directory and listens on its own loopback port.
 
 use std::fmt::Write;
 use std::net::{TcpListener, TcpStream};
@@ -7,18 +7,17 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-/// How long one may take to start.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What lets nothing pass unseen, for files of up to 120 MB.
+/// clamd settings with which no file passes unscanned, for files of up to 120 MB.
 pub const SAFE: &str =
     "StreamMaxLength 120M\nMaxFileSize 120M\nMaxScanSize 400M\nAlertExceedsMax yes\nAlertEncrypted yes\n";
 
-/// A process that ends when this is dropped.
+/// A child process that is killed on drop.
 struct Server(Child);
 
 impl Server {
-    /// Starts it, and waits until it listens on the port and on the Unix socket, if it has one.
+    /// Starts the process, and waits until it listens on `port` and on `socket`, if given.
     fn start(mut command: Command, dir: &Path, port: u16, socket: Option<&str>) -> Server {
         let log = std::fs::File::create(dir.join("log")).unwrap();
         command.stdin(Stdio::null()).stdout(log.try_clone().unwrap()).stderr(log);
@@ -27,7 +26,7 @@ impl Server {
             || socket.is_some_and(|path| UnixStream::connect(path).is_err())
         {
             let late = begun.elapsed() > PATIENCE || server.0.try_wait().unwrap().is_some();
-            assert!(!late, "it does not start: {}", std::fs::read_to_string(dir.join("log")).unwrap());
+            assert!(!late, "the server did not start: {}", std::fs::read_to_string(dir.join("log")).unwrap());
             std::thread::sleep(Duration::from_millis(20));
         }
         server
@@ -41,7 +40,7 @@ impl Drop for Server {
     }
 }
 
-/// A clamd with one signature, the EICAR test file's, which it knows at the beginning of a file only, as the real ones do.
+/// A clamd that has only the EICAR signature. As in real signature databases, it matches only at the start of a file.
 pub struct Clamd {
     server: Option<Server>,
     dir: tempfile::TempDir,
@@ -49,7 +48,7 @@ pub struct Clamd {
 }
 
 impl Clamd {
-    /// Starts one with these lines of configuration.
+    /// Starts clamd with `settings` appended to its configuration.
     pub fn start(settings: &str) -> Clamd {
         let (dir, port) = (tempfile::tempdir().unwrap(), free_port());
         let at = dir.path().display();
@@ -67,7 +66,7 @@ impl Clamd {
         clamd
     }
 
-    /// Whatever begins so is a virus, once it is started again.
+    /// Adds a signature for files that start with `beginning`. It takes effect at the next start.
     pub fn learn(&self, name: &str, beginning: &[u8]) {
         let digits = beginning.iter().fold(String::new(), |mut all, byte| {
             write!(all, "{byte:02x}").unwrap();
@@ -76,24 +75,23 @@ impl Clamd {
         std::fs::write(self.path(&format!("signatures/{name}.ndb")), format!("{name}:0:0:{digits}\n")).unwrap();
     }
 
-    /// Starts it again.
+    /// Starts the clamd process, for example after [`Self::kill`].
     pub fn go_on(&mut self) {
         let mut command = program("usr/sbin/clamd");
         command.arg("-c").arg(self.path("clamd.conf"));
         self.server = Some(Server::start(command, self.dir.path(), self.port, Some(&self.socket())));
     }
 
-    /// Kills it.
     pub fn kill(&mut self) {
         self.server = None;
     }
 
-    /// Its address on this machine.
+    /// Returns the path of the Unix socket.
     pub fn socket(&self) -> String {
         self.path("clamd.sock").to_str().unwrap().to_owned()
     }
 
-    /// Its address for others.
+    /// Returns the TCP address, as `clamd://HOST:PORT`.
     pub fn address(&self) -> String {
         format!("clamd://127.0.0.1:{}", self.port)
     }
@@ -103,7 +101,7 @@ impl Clamd {
     }
 }
 
-/// An ICAP server that asks a clamd.
+/// A c-icap server that scans with a clamd.
 pub struct Icap {
     _server: Server,
     _dir: tempfile::TempDir,
@@ -111,7 +109,6 @@ pub struct Icap {
 }
 
 impl Icap {
-    /// Starts one.
     pub fn start(clamd: &Clamd) -> Icap {
         let (dir, port, place) = (tempfile::tempdir().unwrap(), free_port(), unpacked());
         let (at, place, socket) = (dir.path().display(), place.display(), clamd.socket());
@@ -130,7 +127,7 @@ impl Icap {
         Icap { _server: Server::start(command, dir.path(), port, None), _dir: dir, port }
     }
 
-    /// The address of one of its services: `avscan` looks at everything, `virus_scan` only at what is small.
+    /// Returns the address of a service: `avscan` scans all files, and `virus_scan` only small files.
     pub fn address(&self, service: &str) -> String {
         format!("icap://127.0.0.1:{}/{service}", self.port)
     }
@@ -143,13 +140,14 @@ fn program(path: &str) -> Command {
     command
 }
 
-/// Where the programs are. They are unpacked, since to install Debian's packages would start servers and a download of signatures.
+/// Returns the directory into which the Debian packages are unpacked. Installing them would start servers and download
+/// signatures.
 fn unpacked() -> PathBuf {
     // Crates at several depths include this file.
     let mut scripts = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|folder| folder.join("scripts/tools.sh"));
     let script = scripts.find(|script| script.exists()).expect("the crate is part of the workspace");
     let said = Command::new(script).arg("scanners").stdin(Stdio::null()).output().unwrap();
-    assert!(said.status.success(), "clamd can't be had: {}", String::from_utf8_lossy(&said.stderr));
+    assert!(said.status.success(), "failed to fetch clamd: {}", String::from_utf8_lossy(&said.stderr));
     PathBuf::from(String::from_utf8(said.stdout).unwrap().trim())
 }
 

@@ -2,7 +2,8 @@
 
 use super::*;
 
-/// The files of a folder by their names. They are kept with all bits turned, as some hold the harmless file.
+/// Loads the samples in `folder`, keyed by name. They are stored with all bits inverted, because some contain the EICAR
+/// test file.
 fn made(folder: &str) -> BTreeMap<String, Vec<u8>> {
     let entries = std::fs::read_dir(format!("{}/tests/samples/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap();
     let read = |entry: std::fs::DirEntry| {
@@ -15,7 +16,7 @@ fn made(folder: &str) -> BTreeMap<String, Vec<u8>> {
 }
 
 #[test]
-fn no_container_hides_how_its_members_are_packed() {
+fn packings_are_detected_inside_every_container() {
     let hidden = [Packing::Rar, Packing::ZipByLzma, Packing::Office, Packing::Zstandard];
     for (name, file) in made("hiding") {
         assert_eq!(found(&file), hidden, "{name}");
@@ -24,7 +25,7 @@ fn no_container_hides_how_its_members_are_packed() {
 }
 
 #[test]
-fn the_same_containers_with_ordinary_members_have_none() {
+fn containers_with_ordinary_members_have_no_packing() {
     let files = made("ordinary");
     for (name, file) in &files {
         assert_eq!(found(file), [], "{name}");
@@ -37,7 +38,7 @@ fn the_same_containers_with_ordinary_members_have_none() {
 }
 
 #[test]
-fn containers_that_are_not_unpacked_are_told() {
+fn unsupported_containers_are_reported() {
     let files = made("closed");
     for (name, packing) in [
         ("ar", Packing::Rare),
@@ -52,14 +53,14 @@ fn containers_that_are_not_unpacked_are_told() {
     ] {
         assert_eq!(found(&files[name]), [packing], "{name}");
     }
-    // The method of its first folder becomes LZX.
+    // Change the first folder's compression method to LZX.
     let mut cabinet = made("ordinary").remove("mszip.cab").unwrap();
     cabinet[42] = 3;
     assert_eq!(found(&cabinet), [Packing::Cabinet]);
 }
 
 #[test]
-fn half_of_an_archive_is_not_taken_for_all() {
+fn truncated_archive_is_reported_as_damaged() {
     let files = made("ordinary");
     for name in ["tar.xz", "blocks.tar.xz", "mszip.cab", "stored.cab"] {
         assert_eq!(found(&files[name][..files[name].len() / 2]), [Packing::Damaged], "{name}");
@@ -69,7 +70,7 @@ fn half_of_an_archive_is_not_taken_for_all() {
 }
 
 #[test]
-fn memory_is_counted_and_given_back() {
+fn memory_is_counted_and_released() {
     let files = made("ordinary");
     for name in ["tar.xz", "tar.bz2", "mszip.cab", "base64.eml", "pdf"] {
         let (mut stream, mut found) = (Stream::new(StreamPath::new()), FileState::default());
@@ -84,10 +85,10 @@ fn memory_is_counted_and_given_back() {
 }
 
 #[test]
-fn no_damaged_container_panics_or_hides_what_follows() {
+fn damaged_container_does_not_panic_or_hide_later_data() {
     let rar = Packing::Rar.sample().unwrap();
     for (name, file) in made("ordinary") {
-        // Headers are at both ends.
+        // Corrupt both ends of the file, where the headers are.
         let places = (0..64).chain(file.len() - 64..file.len()).step_by(3);
         for (at, change) in places.zip([1, 0x80, 0xff, 4].into_iter().cycle()) {
             let mut damaged = [&file[..], &rar].concat();
