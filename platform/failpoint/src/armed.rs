@@ -8,9 +8,10 @@ use std::{env, fs, io, io::Write, process, thread};
 
 use super::{CONTROL, Point};
 
-/// How often the file is looked at.
+/// How often the control file is read.
 const GLANCE: Duration = Duration::from_millis(10);
-/// How long an ack is held back: longer than an impatient client waits, shorter than a patient one.
+/// How long the `delay` action holds back an ack. It is longer than a short client timeout, and shorter than a long
+/// one.
 const DELAY: Duration = Duration::from_millis(1_500);
 /// `EIO`.
 const INPUT_OUTPUT_ERROR: i32 = 5;
@@ -18,18 +19,18 @@ const INPUT_OUTPUT_ERROR: i32 = 5;
 /// Whether a test controls this process. Until one does, a fail point costs only the load of this flag.
 static LISTENING: AtomicBool = AtomicBool::new(false);
 
-/// The process passes a point at which nothing can fail.
+/// Marks a fail point at which the process can crash or be delayed, but cannot get an error.
 ///
 /// # Panics
-/// If it is told to fail all the same.
+/// Panics if the point is configured to return an error.
 pub fn pass(point: Point) {
     io(point).unwrap_or_else(|_| panic!("fail point {} cannot return an error", point.name()));
 }
 
-/// The process passes a point at which a step is about to be done that can fail.
+/// Marks a fail point just before a fallible step.
 ///
 /// # Errors
-/// The step is to fail.
+/// Returns `EIO` if the point is configured to fail.
 pub fn io(point: Point) -> io::Result<()> {
     fail::fail_point!(point.name(), LISTENING.load(Ordering::Relaxed), |what| fire(
         point,
@@ -38,9 +39,9 @@ pub fn io(point: Point) -> io::Result<()> {
     Ok(())
 }
 
-/// Says what it does, since whoever told it to must know that it was done.
+/// Performs `action`. It is first logged to stderr, so that the test can see that the point fired.
 fn fire(point: Point, what: &str) -> io::Result<()> {
-    // In one piece: other threads write there too.
+    // Use a single write, because other threads also write to stderr.
     let line = format!("fail point {}: {what}\n", point.name());
     io::stderr().write_all(line.as_bytes())?;
     match what {
@@ -52,12 +53,14 @@ fn fire(point: Point, what: &str) -> io::Result<()> {
     Ok(())
 }
 
-/// Does from now on what the file says that [`CONTROL`] names: a line for each point, such as `log-sync=2*off->1*return(crash)`, which
-/// crashes the process when it passes there for the third time; see the crate `fail`. Read at once, and again whenever it changes.
-/// Returns whether there is one: a process without does nothing at its points.
+/// Configures the fail points from the file that the variable [`CONTROL`] names, now and whenever the file changes.
+/// Returns `false` if the variable is not set, in which case no point fires.
+///
+/// Each line configures one point in the syntax of the `fail` crate. For example, `log-sync=2*off->1*return(crash)`
+/// crashes the process when it reaches that point for the third time.
 ///
 /// # Panics
-/// If a line makes no sense.
+/// Panics if a line is invalid.
 pub fn listen() -> bool {
     let Some(path) = env::var_os(CONTROL).map(PathBuf::from) else { return false };
     eprintln!("hansard: fail points are enabled for testing");
@@ -73,7 +76,7 @@ pub fn listen() -> bool {
     true
 }
 
-/// Takes over what the file says now. A point that it says the same of as before goes on counting.
+/// Applies the current content of the control file. A point whose line is unchanged keeps its hit count.
 fn arm(path: &PathBuf, armed: &mut BTreeMap<String, String>) {
     let text = fs::read_to_string(path).unwrap_or_default();
     let lines = text.lines().filter_map(|line| line.split_once('='));

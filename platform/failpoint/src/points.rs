@@ -1,39 +1,38 @@
 //! The list of all fail points.
 
-/// What can happen at a point, and what must follow.
+/// Determines which faults can be injected at a point, and how the process must react.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
-    /// Between two steps: the process can crash there.
+    /// Between two steps. The process can crash here.
     Moment,
-    /// Before a step that must not fail: the process can crash there, or the step fails, and then the process ends by itself, or
-    /// does not start.
+    /// Before an essential step. The process can crash here, or the step can fail, after which the process must exit or
+    /// refuse to start.
     Step,
-    /// Before a step of the reserve: the process can crash there, or the step fails, and then the process goes on without.
+    /// Before a step that prepares spare disk space. The process can crash here, or the step can fail, after which the
+    /// process must continue without that space.
     Reserve,
-    /// Before somebody is told: the process can crash there, or tell late.
+    /// Before a result is reported. The process can crash here, or the report can be delayed.
     Ack,
 }
 
 macro_rules! points {
     ($($kind:ident { $($(#[$doc:meta])* $point:ident = $name:literal;)* })*) => {
-        /// A place where a process can be crashed, failed or delayed. Each is in the product where it says so by this name.
+        /// A place in the product's code where a test can inject a crash, an error or a delay.
         #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
         pub enum Point {
             $($($(#[$doc])* $point,)*)*
         }
 
         impl Point {
-            /// All of them.
             pub const ALL: &'static [Self] = &[$($(Self::$point,)*)*];
 
-            /// What people call it.
+            /// Returns the name that identifies the point in the control file.
             pub const fn name(self) -> &'static str {
                 match self {
                     $($(Self::$point => $name,)*)*
                 }
             }
 
-            /// What can happen there.
             pub const fn kind(self) -> Kind {
                 match self {
                     $($(Self::$point => Kind::$kind,)*)*
@@ -45,137 +44,137 @@ macro_rules! points {
 
 points! {
     Step {
-        /// A batch of the log is complete and nothing of it is written.
+        /// A log batch is complete, but not yet written.
         LogWrite = "log-write";
-        /// The batch is written and not synced.
+        /// A log batch is written, but not synced.
         LogSync = "log-sync";
-        /// The tail mark is due.
+        /// The tail mark is about to be written.
         MarkWrite = "mark-write";
-        /// The tail mark is written and not synced.
+        /// The tail mark is written, but not synced.
         MarkSync = "mark-sync";
-        /// A batch is durable, and the witness does not say so.
+        /// A batch is durable, but the witness file does not record it yet.
         WitnessWrite = "witness-write";
-        /// The witness was written since it was synced, and is synced again.
+        /// The witness file has unsynced changes, and is about to be synced.
         WitnessSync = "witness-sync";
-        /// An empty directory's witness is to be made.
+        /// The witness file is about to be created in an empty directory.
         WitnessCreate = "witness-create";
-        /// A start has the witness, whose name may not be durable.
+        /// At startup, the witness file is open, but its directory entry may not be durable.
         WitnessNamed = "witness-named";
-        /// A start has found the log's last segment, whose name may not be durable.
+        /// At startup, the last log segment is found, but its directory entry may not be durable.
         TailNamed = "tail-named";
-        /// A start has written anew, and not synced, that there is a segment after the one before the last.
+        /// At startup, the previous segment's mark that another segment follows is rewritten, but not synced.
         TailFollows = "tail-follows";
-        /// A start has written the log's tail anew and not synced it.
+        /// At startup, the log's tail is rewritten, but not synced.
         TailSync = "tail-sync";
-        /// A start has marked the tail and not synced the mark.
+        /// At startup, the tail mark is written, but not synced.
         TailMarkSync = "tail-mark-sync";
-        /// A start has marked the tail, and the witness says something older.
+        /// At startup, the tail mark is durable, but the witness file still has an older mark.
         TailWitness = "tail-witness";
-        /// A start has told the witness, and not synced it.
+        /// At startup, the witness file is updated, but not synced.
         TailWitnessSync = "tail-witness-sync";
-        /// A start removes a segment that was given up before.
+        /// At startup, a segment that was released earlier is about to be removed.
         LeftoverRemove = "leftover-remove";
-        /// IDENTITY is due: for an empty directory, and when it joins a cluster.
+        /// The IDENTITY file is about to be written, for an empty directory or when the node joins a cluster.
         IdentityWrite = "identity-write";
-        /// LIVES is due: a start has a number, or another node has told its own.
+        /// The `LIVES` file is about to be written, with this node's new incarnation or one that a peer has reported.
         LivesWrite = "lives-write";
-        /// Rows are on their way into the state.
+        /// Rows are about to be written to the state store.
         StateWrite = "state-write";
-        /// The state is about to be flushed.
+        /// The state store is about to be flushed.
         StateFlush = "state-flush";
     }
     Reserve {
-        /// A segment is to be made of zeros, ahead of need.
+        /// A zero-filled segment is about to be preallocated.
         SegmentCreate = "segment-create";
-        /// The header of the next segment is written and not synced.
+        /// The next segment's header is written, but not synced.
         SegmentHeader = "segment-header";
-        /// The next segment has its name, which is not durable.
+        /// The next segment is renamed to its final name, but the rename is not durable.
         SegmentNamed = "segment-named";
-        /// A segment that was given up is to be a spare, or removed.
+        /// A released segment is about to be kept as a spare, or removed.
         SegmentRetire = "segment-retire";
-        /// The ballast file is to be made.
+        /// The ballast file is about to be created.
         BallastMake = "ballast-make";
     }
     Moment {
-        /// The batch is durable and nobody knows.
+        /// A batch is durable, but its writers have not been notified.
         LogSynced = "log-synced";
-        /// The old segment says that there is a next one, into which nothing is written.
+        /// The old segment is marked as having a successor, which is still empty.
         SegmentRotated = "segment-rotated";
-        /// The mark says which segments are given up, and they are all there.
+        /// The tail mark records that segments are released, but their files still exist.
         SegmentReleased = "segment-released";
-        /// Live entries of an old segment are to be written again.
+        /// The live entries of an old segment are about to be rewritten.
         Relocate = "log-relocate";
-        /// The ballast file is to be freed.
+        /// The ballast file is about to be freed.
         BallastFree = "ballast-free";
-        /// An empty directory has its IDENTITY; no process has served from it.
+        /// A new directory has its IDENTITY file, but no process has served from it yet.
         IdentityWritten = "identity-written";
-        /// IDENTITY names the cluster and the state does not.
+        /// The IDENTITY file names the cluster, but the state store does not yet.
         ClusterBound = "cluster-bound";
-        /// The rows of an apply and its mark are written; memory does not say so.
+        /// The rows and the applied mark are written, but the in-memory mark is not updated.
         StateCommitted = "state-committed";
-        /// The state is durable; the log does not know that it may go.
+        /// The state store is durable, but the log has not been notified that it may drop the entries.
         StateFlushed = "state-flushed";
-        /// A shard has a keyspace, and nothing in the log.
+        /// A new shard has a keyspace, but nothing in the log.
         ShardCreated = "shard-created";
-        /// A shard is marked as going.
+        /// A shard is marked for removal.
         ShardRemoving = "shard-removing";
-        /// A shard is out of the log and its rows are there.
+        /// A shard is removed from the log, but its rows still exist.
         ShardRemoved = "shard-removed";
-        /// A snapshot is built, and consensus does not know.
+        /// A snapshot is built, but Raft has not been notified.
         SnapshotBuilt = "snapshot-built";
-        /// A chunk is read and not sent.
+        /// A snapshot chunk is read, but not sent.
         SnapshotSend = "snapshot-send";
-        /// A chunk of a snapshot has come and its rows are not written.
+        /// A snapshot chunk is received, but its rows are not written.
         SnapshotChunk = "snapshot-chunk";
-        /// A snapshot of which a part is here is about to go on.
+        /// A partly received snapshot is about to be resumed.
         SnapshotResume = "snapshot-resume";
-        /// What is here of an abandoned snapshot is about to be dropped.
+        /// The received part of an abandoned snapshot is about to be dropped.
         SnapshotDiscard = "snapshot-discard";
-        /// All chunks have come and nothing is installed.
+        /// All chunks of a snapshot are received, but it is not installed.
         SnapshotReceived = "snapshot-received";
-        /// The new rows are written and flushed, and the old ones count.
+        /// A snapshot's rows are flushed, but the old rows are still active.
         SnapshotSwitch = "snapshot-switch";
-        /// The new rows count, and the log is the old one.
+        /// A snapshot's rows are active, but the log has not been reset.
         SnapshotSwitched = "snapshot-switched";
-        /// Rows and log are new; the old rows are there still.
+        /// The snapshot's rows are active and the log is reset, but the old rows still exist.
         SnapshotReset = "snapshot-reset";
-        /// Entries that another leader overruled are gone from the log, and consensus does not know.
+        /// Entries that conflict with a newer leader's are removed from the log, but Raft has not been notified.
         LogTruncated = "log-truncated";
-        /// Entries that a snapshot covers are gone from the log, and consensus does not know.
+        /// Entries that a snapshot covers are removed from the log, but Raft has not been notified.
         LogPurged = "log-purged";
-        /// A founder has asked all others and is not bound to the cluster.
+        /// The bootstrapping node has contacted all other initial nodes, but is not bound to the cluster.
         FoundingAsked = "founding-asked";
-        /// The founder is bound, and the cluster has no first entry.
+        /// The bootstrapping node is bound to the cluster, which has no first entry yet.
         FoundingBound = "founding-bound";
-        /// The cluster has its first entry.
+        /// The new cluster has its first entry.
         Founded = "founded";
-        /// A node is bound to the cluster that it found, which does not know it.
+        /// A joining node is bound to the cluster, which does not list it yet.
         JoinBound = "join-bound";
-        /// A shard has its first entry.
+        /// A new shard has its first entry.
         ShardBegan = "shard-began";
     }
     Ack {
-        /// Entries are durable; consensus is not told.
+        /// Entries are durable, but Raft has not been notified.
         AppendFlushed = "append-flushed";
-        /// A follower has appended; its leader is not told.
+        /// A follower has appended entries, but has not responded to the leader.
         AppendAnswer = "append-answer";
-        /// A vote is durable; consensus is not told.
+        /// A vote is durable, but Raft has not been notified.
         VoteSaved = "vote-saved";
-        /// A vote is given; the candidate is not told.
+        /// A vote is granted, but the response has not been sent to the candidate.
         VoteAnswer = "vote-answer";
-        /// The life of another node is noted; that node is not told.
+        /// A peer's incarnation is saved, but the response has not been sent to the peer.
         LifeNoted = "life-noted";
-        /// A snapshot is installed; its sender is not told.
+        /// A snapshot is installed, but the response has not been sent to its sender.
         SnapshotInstalled = "snapshot-installed";
-        /// An entry is applied; whoever waits for it is not told.
+        /// An entry is applied, but its waiters have not been notified.
         Applied = "applied";
-        /// A command in a room has its outcome; the call that brought it is not told.
+        /// A room command has its outcome, which has not been returned to the caller.
         RoomAnswer = "room-answer";
-        /// A command in meta has its outcome; whoever gave it is not told.
+        /// A `meta` command has its outcome, which has not been returned to the caller.
         MetaAnswer = "meta-answer";
-        /// A call is answered; the router is not told.
+        /// A call is complete, but the response has not been sent to the router.
         LinkReply = "link-reply";
-        /// A router has the outcome; the client is not told.
+        /// A router has the outcome, but has not sent it to the client.
         RouterAck = "router-ack";
     }
 }
@@ -187,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_two_points_have_one_name() {
+    fn point_names_are_unique() {
         let names: BTreeSet<&str> = Point::ALL.iter().map(|point| point.name()).collect();
         assert_eq!(names.len(), Point::ALL.len());
     }
