@@ -1,30 +1,29 @@
-//! The metadata of a file, which is stored beside it and sealed in the same way.
+//! A file's metadata, which is stored next to the file and encrypted in the same way.
 
 use crate::ticket::{hex, unhex};
 
-/// What is announced when an upload begins.
+/// The metadata that the client declares when an upload begins.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct About {
-    /// What people call it: a line.
+    /// The file name. It must not contain a line break.
     pub name: String,
-    /// Its size.
+    /// The size of the file.
     pub bytes: u64,
-    /// Who uploads it.
+    /// The id of the uploading user.
     pub uploader: [u8; 16],
-    /// When, seconds since 1970.
+    /// The start of the upload, in Unix seconds.
     pub begun_s: i64,
 }
 
-/// What is known once all of it is there.
+/// The metadata of a completely uploaded file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Info {
-    /// What was announced.
     pub about: About,
-    /// The SHA-256 of all of it.
+    /// The SHA-256 hash of the unencrypted content.
     pub sha256: [u8; 32],
-    /// What it is, by its first bytes: `image/png`.
+    /// The media type detected from the content, such as `image/png`.
     pub media_type: String,
-    /// The offsets at which its parts begin, ascending.
+    /// The offsets at which the stored parts begin, in ascending order.
     pub(crate) parts: Vec<u64>,
 }
 
@@ -63,7 +62,7 @@ impl Info {
 
 const ARCHIVE: &str = "application/zip";
 
-/// Office documents are archives: the folder that each kind keeps its content in.
+/// Office documents are ZIP archives. Maps the folder that holds a document's content to its media type.
 const DOCUMENTS: [(&[u8], &str); 4] = [
     (b"word/", "application/vnd.openxmlformats-officedocument.wordprocessingml.document"),
     (b"xl/", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"),
@@ -71,24 +70,25 @@ const DOCUMENTS: [(&[u8], &str); 4] = [
     (b"visio/", "application/vnd.ms-visio.drawing"),
 ];
 
-/// Whether a file begins as an archive does, whose end says what is in it.
+/// Returns whether a file starts like a ZIP archive, in which case its end is needed to detect its type.
 pub(crate) fn is_archive(head: &[u8]) -> bool {
     infer::get(head).is_some_and(|kind| is_archive_type(kind.mime_type()))
 }
 
-/// Archives are taken for documents by their first part alone, so what is said to be one is looked into as well.
+/// Includes the Office types, because `infer` guesses those from the first member only, so they must be checked too.
 fn is_archive_type(known: &str) -> bool {
     known == ARCHIVE || DOCUMENTS.iter().any(|(_, kind)| *kind == known)
 }
 
-/// What a file is, by how it begins, and an archive also by how it ends. What a name says counts for nothing.
+/// Detects the media type from the start of a file and, for an archive, from its end. The file name is ignored.
 pub(crate) fn media_type(head: &[u8], tail: &[u8]) -> String {
     let known = infer::get(head).map(|kind| kind.mime_type());
     let known = if known.is_some_and(is_archive_type) { document(head, tail).or(Some(ARCHIVE)) } else { known };
     known.unwrap_or(if is_text(head) { "text/plain" } else { "application/octet-stream" }).to_owned()
 }
 
-/// Programs put the parts of a document into its archive in any order, so all are looked at that are at hand.
+/// Returns the media type if the archive is an Office document. The members can be in any order, so all names in `head`
+/// and `tail` are checked.
 fn document(head: &[u8], tail: &[u8]) -> Option<&'static str> {
     let parts: Vec<_> = entries(head, b"PK\x03\x04", 26, 30).chain(entries(tail, b"PK\x01\x02", 28, 46)).collect();
     let is_document = parts.contains(&b"[Content_Types].xml".as_slice());
@@ -96,7 +96,8 @@ fn document(head: &[u8], tail: &[u8]) -> Option<&'static str> {
     DOCUMENTS.iter().find(|(folder, _)| is_document && holds(folder)).map(|(_, kind)| *kind)
 }
 
-/// The names behind an archive's headers of one kind, which say at one place how long the name is that begins at the other.
+/// Returns the member names from the ZIP headers that start with `signature`. `length` and `name` are the offsets of
+/// the name's length and of the name within a header.
 fn entries<'a>(bytes: &'a [u8], mark: &'static [u8], length: usize, name: usize) -> impl Iterator<Item = &'a [u8]> {
     let headers = bytes.windows(mark.len()).enumerate().filter(move |(_, found)| *found == mark);
     headers.filter_map(move |(at, _)| {
@@ -108,7 +109,7 @@ fn entries<'a>(bytes: &'a [u8], mark: &'static [u8], length: usize, name: usize)
 fn is_text(head: &[u8]) -> bool {
     let valid = match std::str::from_utf8(head) {
         Ok(_) => true,
-        // A letter may be cut in two.
+        // `head` may end in the middle of a character.
         Err(error) => error.error_len().is_none(),
     };
     valid && !head.is_empty() && !head.iter().any(|byte| *byte < b' ' && !b"\t\n\x0c\r\x1b".contains(byte))
@@ -119,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_known_comes_back() {
+    fn metadata_round_trips() {
         let about = About { name: "a  b.txt ".into(), bytes: 5, uploader: [7; 16], begun_s: -3 };
         for parts in [vec![], vec![0, 4]] {
             let info = Info { about: about.clone(), sha256: [8; 32], media_type: "text/plain".into(), parts };
@@ -129,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn types_go_by_content() {
+    fn media_type_is_detected_from_content() {
         for (head, wanted) in [
             (&b"\x89PNG\r\n\x1a\n"[..], "image/png"),
             (b"%PDF-1.7", "application/pdf"),
@@ -143,7 +144,7 @@ mod tests {
         }
     }
 
-    /// An archive's headers of these parts, as they stand before each and once more at its end.
+    /// Builds the local headers and the central directory of a ZIP archive with these member names.
     fn archive(parts: &[&str]) -> (Vec<u8>, Vec<u8>) {
         let header = |mark: &[u8], length: usize, name: usize, part: &str| {
             let mut bytes = vec![0; name];
@@ -156,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn office_documents_are_no_archives_in_whatever_order_their_parts_are() {
+    fn office_document_is_detected_in_any_member_order() {
         let docx = ["[Content_Types].xml", "_rels/.rels", "docProps/core.xml", "docProps/app.xml", "word/document.xml"];
         let (head, tail) = archive(&docx);
         assert!(is_archive(&head), "archives are detected by their first parts");

@@ -9,42 +9,41 @@ use crate::ticket::{hex, unhex};
 use crate::{Files, folder, name};
 
 const CLAIM: &str = "claim";
-/// Beside a file whose message was held: it is said by now.
+/// The marker object next to a file whose message was held for review and has since been posted.
 const SAID: &str = "said";
-/// Folders of files that no room has.
+/// The folders of markers for files that are in no posted message: unsent uploads, and files of held messages.
 const UPLOADS: &str = "uploads";
 const UNSAID: &str = "unsaid";
-/// Claims that are read at a time.
+/// The number of claims that are read concurrently.
 const AT_ONCE: usize = 16;
-/// In the place of a message: the file is being deleted.
+/// The claim on a file that is being deleted, in place of a message.
 const NOBODY: &[u8] = b"nobody";
 
 /// The outcome of claiming a file for a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Claimed {
-    /// The message's, from now on.
+    /// The file now belongs to the message.
     Now,
-    /// The message's already: it is repeated.
+    /// The file already belonged to the message, so this is a retry.
     Before,
-    /// Another one's, or nobody's any more.
+    /// The file belongs to another message or is being deleted, or a new claim was not allowed.
     Never,
 }
 
-/// A file that is in no message.
+/// A file that is not in any posted message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Abandoned {
-    /// Who uploaded it.
     pub uploader: [u8; 16],
-    /// Its id.
+    /// The file's id.
     pub file: [u8; 16],
 }
 
 impl Files {
-    /// Takes a file for a message: it is no other one's from then on. `message` is what only this one has, and a retry of it too: its room and
-    /// its request. Unless it `may_be_new`, it must be the message's already.
+    /// Claims a file for a message, so that no other message can use it. `message` is the room id and the request id,
+    /// which are the same in a retry. If `may_be_new` is false, only checks for an existing claim by this message.
     ///
     /// # Errors
-    /// The store failed: it may be the message's or not.
+    /// Fails if the store fails. The claim may or may not have been made.
     pub async fn claim(
         &self,
         file: &[u8; 16],
@@ -62,10 +61,10 @@ impl Files {
         }
     }
 
-    /// Gives a file back that was taken for a message which was refused: another one may take it.
+    /// Releases the claim of a refused message, so that another message can use the file.
     ///
     /// # Errors
-    /// The store failed: it may be the message's still.
+    /// Fails if the store fails. The claim may still exist.
     pub async fn release(&self, file: &[u8; 16], message: &[&[u8; 16]; 2]) -> Result<(), FilesError> {
         let claim = name(file, CLAIM);
         match self.objects.read(&claim).await {
@@ -85,10 +84,11 @@ impl Files {
         }
     }
 
-    /// Notes that a message has these files; whether it `was_held` before it was said. Saying it again changes nothing.
+    /// Records that these files belong to a posted message. `was_held` means that the message was held for review
+    /// first. Idempotent.
     ///
     /// # Errors
-    /// The store failed: say it again.
+    /// Fails if the store fails. The call can be retried.
     pub async fn keep(
         &self,
         room: &[u8; 16],
@@ -103,7 +103,8 @@ impl Files {
         for file in files {
             let of = Abandoned { uploader: *sender, file };
             if was_held {
-                // Somebody may be setting it aside at this moment.
+                // Another process may be setting the file aside concurrently. This marker stops `discard` from deleting
+                // it later.
                 self.objects.replace(&name(&file, SAID), Bytes::from_static(b"\n")).await?;
                 self.objects.delete(&of.place(UNSAID)).await?;
             }
@@ -112,10 +113,10 @@ impl Files {
         Ok(())
     }
 
-    /// Deletes the files of a message that is gone; how many there were.
+    /// Deletes the files of an erased message, and returns their number.
     ///
     /// # Errors
-    /// The store failed: say it again.
+    /// Fails if the store fails. The call can be retried.
     pub async fn erase(&self, room: &[u8; 16], seq: u64) -> Result<usize, FilesError> {
         let message = message(room, seq);
         let files = match self.objects.read(&message).await {
@@ -131,24 +132,24 @@ impl Files {
         Ok(files.len())
     }
 
-    /// Files that are in no message, and whose uploads began before then, seconds since 1970.
+    /// Lists the uploads that began before `before_s` (Unix seconds) and are not in any message.
     ///
     /// # Errors
-    /// The store failed.
+    /// Fails if the store fails.
     pub async fn abandoned(&self, before_s: i64) -> Result<Vec<Abandoned>, FilesError> {
         self.without_room(UPLOADS, before_s).await
     }
 
-    /// Files that [`Files::set_aside`] knows of.
+    /// Lists the files that were marked by [`Files::set_aside`].
     ///
     /// # Errors
-    /// The store failed.
+    /// Fails if the store fails.
     pub async fn unsaid(&self) -> Result<Vec<Abandoned>, FilesError> {
         self.without_room(UNSAID, i64::MAX).await
     }
 
-    /// How many of these notes are of files that no message has taken, up to `most`. The others are in one, though it may not be noted yet; in
-    /// a store that was copied without deletions it may be years since.
+    /// Counts the upload markers whose files have no claim, stopping at `limit`. A claimed file's marker may not have
+    /// been removed yet, or may remain for years in a store that was copied without deletions.
     pub(crate) async fn unclaimed(&self, noted: &[ObjectInfo], most: usize) -> Result<usize, FilesError> {
         let files: Vec<[u8; 16]> = noted.iter().filter_map(|found| unhex(found.name.rsplit('/').next()?)).collect();
         let claims = files.into_iter().map(|file| async move {
@@ -176,20 +177,22 @@ impl Files {
         Ok(found.filter_map(|found| read(&found.name)).collect())
     }
 
-    /// Notes that a file is in a message that was held and not said: it is no upload of the person's any more.
+    /// Records that a file belongs to a held message that has not been posted. It then no longer counts as one of the
+    /// user's pending uploads.
     ///
     /// # Errors
-    /// The store failed: say it again.
+    /// Fails if the store fails. The call can be retried.
     pub async fn set_aside(&self, of: &Abandoned) -> Result<(), FilesError> {
         self.objects.replace(&of.place(UNSAID), Bytes::from_static(b"\n")).await?;
         Ok(self.objects.delete(&of.place(UPLOADS)).await?)
     }
 
-    /// Deletes a file that is in no message. False if one has claimed it, unless it is known that there is no such message; or if one that was
-    /// held has it.
+    /// Deletes a file that is in no message, and returns whether it did. A claimed file is kept unless
+    /// `claim_is_stale`, which means that the claiming message is known not to exist. The file of a held message that
+    /// was later posted is always kept.
     ///
     /// # Errors
-    /// The store failed: say it again.
+    /// Fails if the store fails. The call can be retried.
     pub async fn discard(&self, of: &Abandoned, claimed_in_vain: bool) -> Result<bool, FilesError> {
         if self.claim_for(&of.file, Bytes::from_static(NOBODY)).await? == Claimed::Never && !claimed_in_vain {
             return Ok(false);
@@ -208,7 +211,7 @@ impl Files {
         Ok(!is_said)
     }
 
-    /// Deletes all objects of a file, what is known of it first: nobody can send it from then on.
+    /// Deletes all objects of a file. The metadata is deleted first, so that the file can no longer be sent.
     async fn delete(&self, file: &[u8; 16]) -> Result<(), FilesError> {
         let mut found = self.objects.list(&folder(file)).await?;
         found.reverse();
@@ -220,13 +223,13 @@ impl Files {
 }
 
 impl Abandoned {
-    /// Where it is noted.
+    /// Returns the name of the file's marker object in `folder`.
     fn place(&self, folder: &str) -> String {
         format!("{folder}/{}/{}", hex(&self.uploader), hex(&self.file))
     }
 }
 
-/// A message, as claims name it.
+/// Returns the content of the claim object for a message.
 fn whom(message: &[&[u8; 16]; 2]) -> Bytes {
     let [room, request] = message.map(|id| hex(id));
     Bytes::from(format!("{room} {request}"))
@@ -255,7 +258,7 @@ mod tests {
 
     // Promise files-stay-whole.
     #[tokio::test]
-    async fn a_file_is_one_messages_and_goes_with_it() {
+    async fn file_belongs_to_one_message_and_is_erased_with_it() {
         let (_folder, files) = store();
         let (ticket, other) = (uploaded(&files).await, uploaded(&files).await);
         let (room, sender) = ([1; 16], about(0).uploader);
@@ -272,12 +275,12 @@ mod tests {
         assert_eq!(
             files.claim(&ticket.id, &[&room, &[2; 16]], true).await.unwrap(),
             Claimed::Never,
-            "not by another one"
+            "wrong owner released it"
         );
         files.release(&ticket.id, &[&room, &[1; 16]]).await.unwrap();
         assert_eq!(files.claim(&ticket.id, &[&room, &[2; 16]], true).await.unwrap(), Claimed::Now);
         let unsent = |file| Abandoned { uploader: sender, file };
-        assert!(!files.discard(&unsent(ticket.id), false).await.unwrap(), "a message may come");
+        assert!(!files.discard(&unsent(ticket.id), false).await.unwrap(), "a claimed file is kept");
         for _ in 0..2 {
             files.keep(&room, 3, &sender, false, [ticket.id].into_iter()).await.unwrap();
         }
@@ -290,7 +293,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_has_sent_many_files_sends_more_however_long_that_is_not_noted() {
+    async fn claimed_files_do_not_count_towards_upload_limit() {
         let (_folder, files) = store();
         for sent in [true, false] {
             for _ in 0..UPLOADS {
@@ -306,7 +309,7 @@ mod tests {
 
     // Promise erased-is-gone.
     #[tokio::test]
-    async fn a_file_of_a_message_that_is_held_stays_until_that_is_said_or_gone() {
+    async fn held_file_is_kept_if_posted_and_deleted_if_rejected() {
         let (_folder, files) = store();
         let (said, rejected) = (uploaded(&files).await, uploaded(&files).await);
         let (room, sender) = ([1; 16], about(0).uploader);
@@ -315,12 +318,12 @@ mod tests {
             assert_eq!(files.claim(&of.file, &[&room, &of.file], true).await.unwrap(), Claimed::Now);
             files.set_aside(of).await.unwrap();
         }
-        assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "they do not block further uploads");
+        assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "held files do not block uploads");
         assert_eq!(files.unsaid().await.unwrap().len(), 2);
         files.keep(&room, 3, &sender, true, [said.id].into_iter()).await.unwrap();
         assert_eq!(files.unsaid().await.unwrap(), unsaid[1..]);
         files.set_aside(&unsaid[0]).await.unwrap();
-        assert!(!files.discard(&unsaid[0], true).await.unwrap(), "who was late takes nothing away");
+        assert!(!files.discard(&unsaid[0], true).await.unwrap(), "a posted file is never discarded");
         assert!(files.discard(&unsaid[1], true).await.unwrap());
         assert!(files.unsaid().await.unwrap().is_empty() && files.info(&said).await.is_ok());
         assert!(matches!(files.info(&rejected).await, Err(FilesError::Missing)));

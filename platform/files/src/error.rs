@@ -7,31 +7,28 @@ use crate::upload::UPLOADS;
 /// Why an operation on a file failed.
 #[derive(Debug, thiserror::Error)]
 pub enum FilesError {
-    /// There is none, or not by this key.
+    /// The file does not exist, or the ticket's key is wrong.
     #[error("no such file: it was deleted or never uploaded")]
     Missing,
-    /// Parts of it are to come.
     #[error("the upload is incomplete: resume it")]
     Incomplete,
-    /// More came than was announced.
     #[error("the upload exceeds its declared length")]
     TooLong,
-    /// Each part is an object.
+    /// The upload has reached the limit on parts, each of which is a separate object.
     #[error("the upload has too many parts: start a new upload with larger chunks")]
     TooManyParts,
-    /// Two send the same upload.
+    /// Another request stored a part at the same offset first.
     #[error("another request is writing to this upload: query its current offset")]
     Overtaken,
-    /// A person has too many that are in no message.
     #[error("you have {UPLOADS} uploads that are not attached to a message: send or delete some first")]
     TooManyUploads,
-    /// What the store has is not what was written.
+    /// The stored data fails authentication, or has the wrong size or format.
     #[error("the stored file is damaged")]
     Damaged,
-    /// It is no picture, or one that is too large to be looked at.
+    /// The file is not an image, or is too large to decode.
     #[error("no preview is available for this file")]
     NoPreview,
-    /// The store failed, or refuses.
+    /// The object store failed or refused the request.
     #[error(transparent)]
     Store(ObjectsError),
 }

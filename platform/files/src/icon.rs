@@ -1,29 +1,30 @@
-//! Makes the small pictures of faces and emoji. Like previews they are encoded anew, without any metadata.
+//! Creates the small images for avatars and emoji. Like previews, they are re-encoded without metadata.
 
 use bytes::Bytes;
 use image::DynamicImage;
 
 use crate::preview::{TURN, decode, encode};
 
-/// The width and height below which a picture is not worth showing.
+/// The minimum side length in pixels to which an image is shrunk to fit the size limit.
 const SMALLEST_SIDE: u32 = 32;
 /// The length of a run of pixel bytes that does not appear in compressed data by chance.
 const VERBATIM_BYTES: usize = 16;
 
-/// What a small picture is for.
+/// The purpose of a small image.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Icon {
-    /// The middle square, of up to 192 pixels.
+    /// A centred square crop, up to 192 pixels wide.
     Face,
-    /// The whole picture, of up to 96 pixels.
+    /// The uncropped image, up to 96 pixels on its longer side.
     Emoji,
 }
 
-/// The picture as PNG or JPEG of at most `most_bytes`. None if it is no picture, or too large to look at.
+/// Returns the image as a PNG or JPEG of at most `max_bytes`. Returns `None` if it is not an image, is too large to
+/// decode, or cannot be made to fit.
 pub async fn icon(picture: Bytes, kind: Icon, most_bytes: usize) -> Option<Bytes> {
     let turn = TURN.acquire().await.ok()?;
     let made = tokio::task::spawn_blocking(move || {
-        // The work goes on if the caller gives up, and so must its turn.
+        // The blocking task continues if the caller is cancelled, so it must own the permit.
         let _turn = turn;
         shrink(&picture, kind, most_bytes)
     });
@@ -36,7 +37,7 @@ fn shrink(picture: &[u8], kind: Icon, most_bytes: usize) -> Option<Vec<u8>> {
         Icon::Face => (middle_square(&whole), 192),
         Icon::Emoji => (whole, 96),
     };
-    // Screenshots have an alpha channel that they don't use, and would be several times as large as PNG.
+    // Screenshots often have an unused alpha channel, and would be several times larger as PNG than as JPEG.
     if image.to_rgba8().pixels().all(|pixel| pixel[3] == u8::MAX) {
         image = image.into_rgb8().into();
     }
@@ -51,8 +52,8 @@ fn shrink(picture: &[u8], kind: Icon, most_bytes: usize) -> Option<Vec<u8>> {
     None
 }
 
-/// PNG stores pixels that do not compress as they are, so they could carry a file past the virus scanner. Rounding the
-/// alpha channel of such a picture rewrites every fourth byte.
+/// Encodes an image without copying its pixel bytes verbatim. PNG stores incompressible pixels unchanged, so they could
+/// carry a file past the virus scanner. Rounding the alpha channel of such an image rewrites every fourth byte.
 fn encode_lossy(image: DynamicImage) -> Option<Vec<u8>> {
     let mut pixels = image.to_rgba8();
     let made = encode(image)?;
@@ -80,7 +81,7 @@ mod tests {
     const MOST: usize = 16 << 10;
 
     #[test]
-    fn faces_are_square_emoji_keep_their_shape_and_nothing_else_comes_along() {
+    fn avatars_are_square_and_emoji_keep_aspect_ratio() {
         let mut upload = encode(RgbaImage::from_pixel(400, 200, Rgba([9, 9, 9, 255])).into()).unwrap();
         upload.extend(b"<script>");
         for (kind, size) in [(Icon::Face, (192, 192)), (Icon::Emoji, (96, 48))] {
@@ -99,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_in_pixels_that_do_not_compress_are_not_copied() {
+    fn incompressible_pixels_are_not_copied_verbatim() {
         let states = std::iter::successors(Some(1_u32), |state| Some(state.wrapping_mul(1_664_525).wrapping_add(1)));
         let payload: Vec<u8> = states.map(|state| state.to_be_bytes()[0]).take(32 * 32 * 4).collect();
         let upload = encode(RgbaImage::from_raw(32, 32, payload.clone()).unwrap().into()).unwrap();

@@ -1,19 +1,19 @@
-//! The store for attachments: sealed (encrypted) objects whose keys are kept elsewhere, detection of their type by
-//! content, and safe previews of pictures.
+//! The store for attachments. It keeps files as encrypted objects whose keys are stored elsewhere, detects their type
+//! from their content, and creates safe previews of images.
 //!
-//! | object | holds |
+//! | object | content |
 //! |---|---|
-//! | `files/FILE/OFFSET` | a part: what follows that offset, sealed; created once |
-//! | `files/FILE/begun`, `info` | what is announced of the file, and what is known once all of it is there; sealed |
-//! | `files/FILE/preview` | a small picture, sealed; made when it is first asked for |
-//! | `files/FILE/claim` | the message that the file is for; created once |
-//! | `files/FILE/said` | nothing: that message was held, and is said by now |
-//! | `uploads/PERSON/FILE` | nothing: the file is in no message yet |
-//! | `unsaid/PERSON/FILE` | nothing: the file is in a message that was held and never said |
-//! | `messages/ROOM/SEQ` | the files of a message |
-//! | `tried/ID` | nothing that lasts: what the store does when an object is there already |
+//! | `files/FILE/OFFSET` | the encrypted part that starts at this offset; never overwritten |
+//! | `files/FILE/begun`, `info` | the encrypted metadata: as declared at the start, and of the complete file |
+//! | `files/FILE/preview` | an encrypted thumbnail, created on the first request |
+//! | `files/FILE/claim` | the message that the file belongs to; never overwritten |
+//! | `files/FILE/said` | marker: the file's message was held for review, and has been posted |
+//! | `uploads/PERSON/FILE` | marker: the file is not in a message yet |
+//! | `unsaid/PERSON/FILE` | marker: the file's message was held for review, and has not been posted |
+//! | `messages/ROOM/SEQ` | the ids of a message's files |
+//! | `tried/ID` | a temporary object that tests the store's conditional writes |
 //!
-//! The store is all the state there is: any process goes on with what another one began.
+//! All state is in the object store, so any process can resume work that another process began.
 
 mod about;
 mod claims;
@@ -42,30 +42,30 @@ pub use reader::Opened;
 pub use ticket::Ticket;
 pub use upload::{UPLOADS, Upload};
 
-/// A store of files. Clones share its connections.
+/// A file store. Clones share their connections.
 #[derive(Clone, Debug)]
 pub struct Files {
     objects: Objects,
-    /// Set once the store has shown that it replaces nothing unasked.
+    /// Set once the store has passed the check for conditional writes.
     proven: Arc<OnceCell<()>>,
 }
 
 impl Files {
-    /// Opens a store: a directory, or a bucket with the credentials of the environment. Whether a bucket answers is known with the first
-    /// call.
+    /// Opens a store in a directory, or in a bucket with credentials from the environment. A bucket is not contacted
+    /// until the first call.
     ///
     /// # Errors
-    /// It can't be used.
+    /// Fails if the location or the credentials are invalid, or the directory is unusable.
     pub fn open(place: &str) -> Result<Self, ObjectsError> {
         let place: Location = place.parse()?;
         Ok(Self { objects: Objects::open(&place, Credentials::from_environment)?, proven: Arc::default() })
     }
 
-    /// Finds out whether the store keeps to `If-None-Match: *`, by which a file is one message's alone: some replace the object, and say nothing. It is
-    /// asked once.
+    /// Checks that the store honours `If-None-Match: *`, which ensures that only one message can claim a file. Some
+    /// stores silently overwrite the object instead. A successful result is cached.
     ///
     /// # Errors
-    /// It does not, or it failed.
+    /// Fails if the store ignores the condition, or if a request fails.
     pub async fn prove(&self) -> Result<(), ObjectsError> {
         let prove = async || {
             let name = format!("tried/{}", ticket::hex(&Ticket::draw().id));
@@ -74,39 +74,40 @@ impl Files {
         self.proven.get_or_try_init(prove).await.copied()
     }
 
-    /// Whether a store could be opened, without making or asking anything.
+    /// Validates the location and the credentials, without creating anything or contacting the store.
     ///
     /// # Errors
-    /// It could not.
+    /// Fails if the store could not be opened with them.
     pub fn check(place: &str) -> Result<(), ObjectsError> {
         Objects::check(&place.parse()?, Credentials::from_environment)
     }
 
-    /// How much it holds, and how much of that was written since then, seconds since 1970. Of many files it takes minutes.
+    /// Returns the total size of the store, and how much of it was written since `since_s` (Unix seconds). This takes
+    /// minutes if there are many files.
     ///
     /// # Errors
-    /// The store failed.
+    /// Fails if the store fails.
     pub async fn size(&self, since_s: i64) -> Result<Size, ObjectsError> {
         self.objects.size("", since_s).await
     }
 
-    /// How many calls to the store have failed, or waited for long, since it was opened.
+    /// Returns the number of calls to the store that have failed or been slow since it was opened.
     pub fn troubles(&self) -> u64 {
         self.objects.troubles()
     }
 
-    /// Where it is, without secrets.
+    /// Returns the store's location, without credentials.
     pub fn location(&self) -> &str {
         self.objects.location()
     }
 }
 
-/// What the names of a file's objects begin with.
+/// Returns the common prefix of the names of a file's objects.
 fn folder(file: &[u8; 16]) -> String {
     format!("files/{}", ticket::hex(file))
 }
 
-/// The name of one of them.
+/// Returns the full name of one of a file's objects.
 fn name(file: &[u8; 16], what: &str) -> String {
     format!("{}/{what}", folder(file))
 }

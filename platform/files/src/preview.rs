@@ -1,5 +1,5 @@
-//! Makes thumbnails of pictures. A thumbnail is encoded anew here, so neither the file's own bytes nor its location
-//! metadata reach a page.
+//! Creates thumbnails of images. A thumbnail is always re-encoded, so neither the file's own bytes nor its location
+//! metadata reach the browser.
 
 use std::io::Cursor;
 
@@ -17,21 +17,21 @@ use crate::seal::{open, seal};
 use crate::ticket::Ticket;
 use crate::{Files, name};
 
-/// Width and height, at most.
+/// The maximum width and height of a preview.
 const SIDE: u32 = 640;
-/// Bytes of a picture that is looked at.
+/// The maximum size of an image file for which a preview is created.
 const BYTES: u64 = 32 << 20;
-/// Pixels of one: a large camera's.
+/// The maximum number of pixels in a source image, about that of a high-resolution camera.
 const PIXELS: u64 = 40_000_000;
-/// Width or height of one.
+/// The maximum width and height of a source image.
 const LONGEST: u32 = 12_000;
-/// Memory that one may take: a file of some KB can ask for GB.
+/// The memory limit for decoding one image. A file of a few kilobytes can otherwise require gigabytes.
 const MEMORY: u64 = 160 << 20;
 const QUALITY: u8 = 80;
 
 const PREVIEW: &str = "preview";
 
-/// One picture at a time is looked at, in the whole process.
+/// Limits the whole process to decoding one image at a time.
 pub(crate) static TURN: Semaphore = Semaphore::const_new(1);
 
 /// Whether files of this type have previews.
@@ -45,10 +45,10 @@ pub fn preview_type(preview: &[u8]) -> &'static str {
 }
 
 impl Files {
-    /// A small picture of a picture, as PNG or JPEG.
+    /// Returns a PNG or JPEG thumbnail of an image, creating it on first use.
     ///
     /// # Errors
-    /// [`FilesError::NoPreview`], or the store failed.
+    /// Fails with [`FilesError::NoPreview`] if the file is not a supported image, or if the store fails.
     pub async fn preview(&self, ticket: &Ticket, info: &Info) -> Result<Bytes, FilesError> {
         if !has_preview(&info.media_type) || info.about.bytes > BYTES {
             return Err(FilesError::NoPreview);
@@ -69,12 +69,12 @@ impl Files {
     }
 }
 
-/// The picture, small, upright, and without anything besides. None if it is none, or too large.
+/// Creates an upright thumbnail without metadata. Returns `None` if the data is not an image, or is too large.
 fn small(picture: &[u8]) -> Option<Vec<u8>> {
     encode(decode(picture)?)
 }
 
-/// The pixels of a picture, upright and no larger than a preview.
+/// Decodes an image, rotates it upright, and shrinks it to the preview size.
 pub(crate) fn decode(picture: &[u8]) -> Option<DynamicImage> {
     let mut limits = Limits::default();
     (limits.max_image_width, limits.max_image_height) = (Some(LONGEST), Some(LONGEST));
@@ -83,7 +83,7 @@ pub(crate) fn decode(picture: &[u8]) -> Option<DynamicImage> {
     reader.limits(limits);
     let mut decoder = reader.into_decoder().ok()?;
     let (width, height) = decoder.dimensions();
-    // Only some decoders heed the bound of memory before they have it.
+    // Only some decoders check the memory limit before they allocate.
     if u64::from(width) * u64::from(height) > PIXELS || decoder.total_bytes() > MEMORY {
         return None;
     }
@@ -123,7 +123,7 @@ mod tests {
 
     // Promise bad-input-is-refused.
     #[test]
-    fn pictures_get_small_and_bombs_and_pages_get_none() {
+    fn images_are_shrunk_and_bombs_and_non_images_rejected() {
         let made = small(&png(RgbImage::from_pixel(1_600, 400, Rgb([200, 30, 30])))).unwrap();
         let again = image::load_from_memory(&made).unwrap();
         assert_eq!((preview_type(&made), again.width(), again.height()), ("image/jpeg", 640, 160));

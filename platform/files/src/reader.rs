@@ -12,10 +12,10 @@ use crate::ticket::Ticket;
 use crate::upload::part_name;
 use crate::{Files, name};
 
-/// Segments that are read at a time.
+/// The maximum number of segments fetched in one request.
 const SEGMENTS: u64 = 16;
 
-/// A file that can be read.
+/// A handle for reading a stored file.
 #[derive(Clone, Debug)]
 pub struct Opened {
     files: Files,
@@ -25,29 +25,29 @@ pub struct Opened {
 }
 
 impl Files {
-    /// A file of which this is known.
+    /// Returns a handle for reading the file, without contacting the store.
     pub fn opened(&self, ticket: &Ticket, info: &Info) -> Opened {
         Opened { files: self.clone(), ticket: *ticket, bytes: info.about.bytes, parts: info.parts.clone() }
     }
 }
 
-/// How far a file is read.
+/// The state of a read in progress.
 struct Reading {
     of: Opened,
     at: u64,
     end: u64,
-    /// The part that was read last, by its number.
+    /// The index of the part that was read last, and its decryptor.
     part: Option<(usize, Opener)>,
 }
 
 impl Opened {
-    /// Its size.
+    /// Returns the size of the file.
     pub fn bytes(&self) -> u64 {
         self.bytes
     }
 
-    /// What it holds in a range, in the clear, piece by piece of at most 1 MiB. What is beyond its end is left out. It ends with an error if
-    /// anything of it is missing or was changed.
+    /// Streams the decrypted bytes of `range` in chunks of at most 1 MiB. The range is clamped to the end of the file.
+    /// The stream ends with an error if any data is missing or was modified.
     pub fn read(&self, range: Range<u64>) -> impl Stream<Item = Result<Bytes, FilesError>> + Send + use<> {
         let reading = Reading { of: self.clone(), at: range.start, end: range.end.min(self.bytes), part: None };
         stream::try_unfold(reading, |mut reading| async move {
@@ -103,7 +103,7 @@ mod tests {
 
     // Promise files-stay-whole.
     #[tokio::test]
-    async fn any_range_is_read_over_the_edges_of_parts_and_segments() {
+    async fn ranges_are_read_across_part_and_segment_boundaries() {
         let (folder, files) = store();
         let (ticket, bytes) = (Ticket::draw(), text(40 * SEGMENT + 9));
         files.begin(&ticket, &about(bytes.len())).await.unwrap();

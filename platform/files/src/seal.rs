@@ -1,5 +1,5 @@
-//! Encrypts objects: a salt, followed by AES-256-GCM segments. Each segment's nonce holds its number and whether it is
-//! the last. So any segment can be read by itself, and a changed, truncated or reordered one is detected.
+//! Encrypts objects as a salt followed by AES-256-GCM segments. Each segment's nonce holds its number and whether it is
+//! the last. So any segment can be decrypted independently, and modified, truncated or reordered data is detected.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::{hkdf, rand};
@@ -8,31 +8,31 @@ use bytes::Bytes;
 use crate::error::FilesError;
 use crate::ticket::Ticket;
 
-/// Bytes of a segment in the clear.
+/// The plaintext size of a full segment.
 pub(crate) const SEGMENT: usize = 64 << 10;
-/// Bytes of a segment as it is stored.
+/// The stored size of a full segment.
 pub(crate) const SEALED: usize = SEGMENT + TAG;
-/// Bytes before the first segment.
+/// The size of the salt that precedes the first segment.
 pub(crate) const SALT: usize = 16;
 const TAG: usize = 16;
 
-/// Bytes of an object that holds so many in the clear, at least one.
+/// Returns the size of the object that stores `plain` bytes of plaintext. `plain` must be at least 1.
 pub(crate) const fn object_bytes(plain: u64) -> u64 {
     SALT as u64 + plain + plain.div_ceil(SEGMENT as u64) * TAG as u64
 }
 
-/// The reverse; none if no object has this size.
+/// The inverse of [`object_bytes`]. Returns `None` if no valid object has this size.
 pub(crate) fn plain_bytes(object: u64) -> Option<u64> {
     let body = object.checked_sub(SALT as u64)?;
     let plain = body.checked_sub(body.div_ceil(SEALED as u64) * TAG as u64)?;
     (plain > 0 && object_bytes(plain) == object).then_some(plain)
 }
 
-/// Opens segments of one object.
+/// Decrypts the segments of one object.
 pub(crate) struct Opener(LessSafeKey);
 
 impl Opener {
-    /// `what` names the object within its file: the key fits no other one.
+    /// Derives the key for the object called `object_name` within the ticket's file. The key decrypts no other object.
     pub(crate) fn new(ticket: &Ticket, what: &str, salt: &[u8]) -> Self {
         let info = [ticket.id.as_slice(), what.as_bytes()];
         let secret = hkdf::Salt::new(hkdf::HKDF_SHA256, salt).extract(&ticket.key);
@@ -40,7 +40,7 @@ impl Opener {
         Self(LessSafeKey::new(key.expect("a key is short enough for any hash")))
     }
 
-    /// Appends what a segment holds.
+    /// Decrypts a segment, and appends the plaintext to `out`.
     pub(crate) fn open(&self, number: u64, last: bool, sealed: &mut [u8], out: &mut Vec<u8>) -> Result<(), FilesError> {
         let opened = self.0.open_in_place(nonce(number, last), Aad::empty(), sealed);
         out.extend_from_slice(opened.map_err(|_| FilesError::Damaged)?);
@@ -48,11 +48,11 @@ impl Opener {
     }
 }
 
-/// An object that is being written.
+/// Encrypts one object incrementally.
 pub(crate) struct Sealer {
     key: LessSafeKey,
     out: Vec<u8>,
-    /// Where in it the segment under way begins, still in the clear.
+    /// The offset in `out` of the current segment, which is not encrypted yet.
     at: usize,
     number: u64,
     plain: usize,
@@ -66,7 +66,7 @@ impl Sealer {
         Self { key, out: salt.to_vec(), at: SALT, number: 0, plain: 0 }
     }
 
-    /// Bytes that it holds, in the clear.
+    /// Returns the number of plaintext bytes pushed so far.
     pub(crate) fn plain(&self) -> usize {
         self.plain
     }
@@ -104,14 +104,14 @@ fn nonce(number: u64, last: bool) -> Nonce {
     Nonce::assume_unique_for_key(bytes)
 }
 
-/// Seals a small object.
+/// Encrypts a small object in one call.
 pub(crate) fn seal(ticket: &Ticket, what: &str, bytes: &[u8]) -> Bytes {
     let mut sealer = Sealer::new(ticket, what);
     sealer.push(bytes);
     sealer.finish()
 }
 
-/// Opens a whole object.
+/// Decrypts a complete object.
 pub(crate) fn open(ticket: &Ticket, what: &str, object: &[u8]) -> Result<Vec<u8>, FilesError> {
     let (salt, body) = object.split_at_checked(SALT).ok_or(FilesError::Damaged)?;
     let opener = Opener::new(ticket, what, salt);
@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_sealed_comes_back_and_its_size_is_known() {
+    fn encryption_round_trips_with_predictable_size() {
         let ticket = Ticket::draw();
         for size in [1, SEGMENT - 1, SEGMENT, SEGMENT + 1, 3 * SEGMENT] {
             let plain: Vec<u8> = (0..size).map(|at| (at / 7) as u8).collect();
@@ -145,9 +145,9 @@ mod tests {
         assert_eq!([0, 16, 32, SALT + SEALED + 3].map(|size| plain_bytes(size as u64)), [None; 4]);
     }
 
-    // Promise files-stay-whole: What was changed, cut or swapped in the store is found.
+    // Promise files-stay-whole: Data that was modified, truncated or reordered in the store is detected.
     #[test]
-    fn changed_cut_and_swapped_segments_are_found() {
+    fn modified_truncated_and_swapped_segments_are_rejected() {
         let ticket = Ticket::draw();
         let object = seal(&ticket, "0", &vec![7; 3 * SEGMENT]);
         let refused = |object: &[u8]| assert!(matches!(open(&ticket, "0", object), Err(FilesError::Damaged)));
@@ -161,7 +161,7 @@ mod tests {
         }
         let (one, two) = (SALT..SALT + SEALED, SALT + SEALED..SALT + 2 * SEALED);
         refused(&[&object[..SALT], &object[two.clone()], &object[one], &object[two.end..]].concat());
-        assert!(open(&ticket, "1", &object).is_err(), "it fits no other place");
+        assert!(open(&ticket, "1", &object).is_err(), "the key is bound to the object name");
         assert!(open(&Ticket { key: [0; 32], ..ticket }, "0", &object).is_err());
     }
 }

@@ -13,7 +13,7 @@ pub(crate) fn about(bytes: usize) -> About {
     About { name: "notes.txt".into(), bytes: bytes as u64, uploader: [7; 16], begun_s: 1 }
 }
 
-/// Letters, in an order that is nowhere the same.
+/// Generates lowercase letters in an irregular pattern, so that a read at the wrong offset is noticed.
 pub(crate) fn text(bytes: usize) -> Vec<u8> {
     (0..bytes).map(|at| b'a' + (at * at / 1_000 % 26) as u8).collect()
 }

@@ -5,20 +5,18 @@ use std::str::FromStr;
 
 use aws_lc_rs::rand;
 
-/// As text it is the id and the key, in digits with a dot between them. Debugging shows no key.
+/// A file's id and key. The text form is both in hexadecimal, separated by a dot. `Debug` omits the key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Ticket {
-    /// The file's id.
     pub id: [u8; 16],
-    /// Its key.
     pub key: [u8; 32],
 }
 
 impl Ticket {
-    /// Of a new file.
+    /// Generates a random ticket for a new file.
     ///
     /// # Panics
-    /// If the machine has no randomness.
+    /// Panics if the system's random number generator fails.
     pub fn draw() -> Self {
         let mut ticket = Self { id: [0; 16], key: [0; 32] };
         rand::fill(&mut ticket.id).expect("the system RNG works");
@@ -48,12 +46,12 @@ impl FromStr for Ticket {
     }
 }
 
-/// Bytes in digits.
+/// Encodes bytes as lowercase hexadecimal.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Bytes from their digits, which are small.
+/// Decodes exactly `N` bytes from lowercase hexadecimal.
 pub(crate) fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
     let small = |byte: u8| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte);
     if text.len() != 2 * N || !text.bytes().all(small) {
@@ -71,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tickets_come_back_and_keep_their_keys_to_themselves() {
+    fn ticket_round_trips_and_debug_hides_key() {
         let ticket = Ticket::draw();
         assert_eq!(ticket.to_string().parse(), Ok(ticket));
         assert!(!format!("{ticket:?}").contains(&hex(&ticket.key)));

@@ -12,29 +12,30 @@ use crate::seal::{SEGMENT, Sealer, open, plain_bytes, seal};
 use crate::ticket::{Ticket, hex};
 use crate::{Files, folder, name};
 
-/// Bytes of a part, unless the line breaks before: what a lost process takes with it, and what an upload needs of memory.
+/// The size of a stored part, unless the upload is flushed earlier. It bounds both an upload's memory and the data lost
+/// in a crash.
 const PART: usize = 4 << 20;
 
-/// Parts of a file. Whoever sends a few bytes at a time gets no further.
+/// The maximum number of parts in a file. It stops clients that send a few bytes at a time.
 const PARTS: usize = 10_000;
 
-/// Files of a person that are in no message, those under way included.
+/// The maximum number of a user's uploads that are not in a message, including incomplete ones.
 pub const UPLOADS: usize = 50;
 
 const BEGUN: &str = "begun";
 const INFO: &str = "info";
 
-/// An upload under way.
+/// An upload in progress.
 pub struct Upload {
     files: Files,
     ticket: Ticket,
     about: About,
     parts: Vec<u64>,
-    /// Bytes that are stored.
+    /// The number of bytes stored so far.
     offset: u64,
-    /// What has come since.
+    /// The bytes received since the last part was stored.
     part: Option<Sealer>,
-    /// Of all that was stored, where it all came by this one.
+    /// The running hash of the content. `None` if the upload was resumed, so that this handle has not seen all bytes.
     hash: Option<Sha256>,
 }
 
@@ -42,7 +43,7 @@ impl Files {
     /// Begins an upload.
     ///
     /// # Errors
-    /// The person has too many, or the store failed.
+    /// Fails if the user has too many pending uploads, or if the store fails.
     pub async fn begin(&self, ticket: &Ticket, about: &About) -> Result<(), FilesError> {
         self.prove().await?;
         let of_person = format!("uploads/{}", hex(&about.uploader));
@@ -50,23 +51,23 @@ impl Files {
         if noted.len() >= UPLOADS && self.unclaimed(&noted, UPLOADS).await? >= UPLOADS {
             return Err(FilesError::TooManyUploads);
         }
-        // First, so that whatever comes to be is found and tidied up.
+        // Create the marker first, so that the cleanup finds every object that is written afterwards.
         self.objects.create(&format!("{of_person}/{}", hex(&ticket.id)), Bytes::from_static(b"\n")).await?;
         let begun = seal(ticket, BEGUN, about.write().as_bytes());
         Ok(self.objects.create(&name(&ticket.id, BEGUN), begun).await?)
     }
 
-    /// Goes on with an upload, where the store has it.
+    /// Resumes an upload at the offset that the store has reached.
     ///
     /// # Errors
-    /// There is none, or the store failed.
+    /// Fails if the upload does not exist, or if the store fails.
     pub async fn upload(&self, ticket: &Ticket) -> Result<Upload, FilesError> {
         let begun = self.objects.read(&name(&ticket.id, BEGUN)).await?;
-        // Who has another key learns no more than who has another id.
+        // A wrong key must be indistinguishable from a wrong id.
         let begun = open(ticket, BEGUN, &begun).map_err(|_| FilesError::Missing)?;
         let about = String::from_utf8(begun).ok().and_then(|text| About::read(&text)).ok_or(FilesError::Damaged)?;
         let (mut parts, mut offset) = (Vec::new(), 0);
-        // Their names are their offsets, in digits of one length: they come in order.
+        // Parts are named by their offset in fixed-width hexadecimal, so they are listed in order.
         for found in self.objects.list(&folder(&ticket.id)).await? {
             let Some(start) = part_start(&found.name) else { continue };
             if start != offset {
@@ -79,14 +80,14 @@ impl Files {
         Ok(Upload { files: self.clone(), ticket: *ticket, about, parts, offset, part: None, hash })
     }
 
-    /// What is known of a file that is all there.
+    /// Returns the metadata of a completely uploaded file.
     ///
     /// # Errors
-    /// There is none, parts of it are missing, or the store failed.
+    /// Fails if the file does not exist or is incomplete, or if the store fails.
     pub async fn info(&self, ticket: &Ticket) -> Result<Info, FilesError> {
         let info = match self.objects.read(&name(&ticket.id, INFO)).await {
             Ok(info) => info,
-            // Whoever stored the last part may have been lost before it was written.
+            // The process that stored the last part may have crashed before it wrote the metadata.
             Err(ObjectsError::Missing(_)) => return self.upload(ticket).await?.finish().await,
             Err(error) => return Err(error.into()),
         };
@@ -95,7 +96,7 @@ impl Files {
     }
 }
 
-/// The name of a part, and the offset that one stands for.
+/// Returns the name of the part that starts at offset `start`.
 pub(crate) fn part_name(start: u64) -> String {
     format!("{start:016x}")
 }
@@ -106,25 +107,24 @@ fn part_start(object: &str) -> Option<u64> {
 }
 
 impl Upload {
-    /// What was announced.
     pub fn about(&self) -> &About {
         &self.about
     }
 
-    /// Bytes that are stored.
+    /// Returns the number of bytes stored so far.
     pub fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// Whether all of it is.
+    /// Returns whether all declared bytes are stored.
     pub fn is_whole(&self) -> bool {
         self.offset == self.about.bytes
     }
 
-    /// Takes the next bytes, and stores them as soon as they are a part.
+    /// Appends bytes, and stores each part as soon as it is full.
     ///
     /// # Errors
-    /// They are too many, or the store failed: then this upload can't go on by this one.
+    /// Fails if the bytes exceed the declared size, or if the store fails. This handle must not be used after an error.
     pub async fn write(&mut self, mut bytes: &[u8]) -> Result<(), FilesError> {
         let waiting = self.part.as_ref().map_or(0, Sealer::plain);
         if self.offset + (waiting + bytes.len()) as u64 > self.about.bytes {
@@ -145,10 +145,10 @@ impl Upload {
         Ok(())
     }
 
-    /// Stores what has come since the last part, however little it is.
+    /// Stores the buffered bytes as a part, however few they are.
     ///
     /// # Errors
-    /// As [`Upload::write`].
+    /// See [`Upload::write`].
     pub async fn flush(&mut self) -> Result<(), FilesError> {
         let Some(part) = self.part.take() else { return Ok(()) };
         if self.parts.len() >= PARTS {
@@ -165,10 +165,10 @@ impl Upload {
         Ok(())
     }
 
-    /// Notes what is known of the file, now that all of it is there.
+    /// Completes the upload: computes and stores the file's hash and media type.
     ///
     /// # Errors
-    /// Parts are missing, or the store failed.
+    /// Fails if parts are missing, or if the store fails.
     pub async fn finish(self) -> Result<Info, FilesError> {
         if !self.is_whole() {
             return Err(FilesError::Incomplete);
@@ -194,7 +194,7 @@ impl Upload {
         };
         let sealed = seal(&ticket, INFO, info.write().as_bytes());
         match files.objects.create(&name(&ticket.id, INFO), sealed).await {
-            // Somebody else was faster, with the same.
+            // If the object exists, another process has already written the same metadata.
             Ok(()) | Err(ObjectsError::Exists(_)) => Ok(info),
             Err(error) => Err(error.into()),
         }
@@ -206,9 +206,9 @@ mod tests {
     use super::*;
     use crate::testkit::{about, store, text};
 
-    // Promise files-stay-whole: An upload goes on where it broke, at any router, and belongs to one message.
+    // Promise files-stay-whole: An interrupted upload resumes at any router, and belongs to one message.
     #[tokio::test]
-    async fn a_broken_upload_goes_on_elsewhere_and_all_of_it_is_there() {
+    async fn interrupted_upload_resumes_from_stored_offset() {
         let (_folder, files) = store();
         let (ticket, bytes) = (Ticket::draw(), text(PART + 3 * SEGMENT + 5));
         files.begin(&ticket, &about(bytes.len())).await.unwrap();
@@ -220,7 +220,7 @@ mod tests {
         assert!(matches!(files.info(&ticket).await, Err(FilesError::Incomplete)));
         let mut other = files.upload(&ticket).await.unwrap();
         let mut late = files.upload(&ticket).await.unwrap();
-        assert_eq!(other.offset(), 100, "what was stored");
+        assert_eq!(other.offset(), 100, "only flushed bytes are stored");
         for chunk in bytes[100..].chunks(77_777) {
             other.write(chunk).await.unwrap();
         }
@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nobody_has_many_uploads_that_are_in_no_message_and_an_empty_file_is_one() {
+    async fn pending_uploads_are_limited_per_user() {
         let (_folder, files) = store();
         let ticket = Ticket::draw();
         files.begin(&ticket, &about(0)).await.unwrap();
