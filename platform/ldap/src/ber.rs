@@ -1,24 +1,25 @@
 //! Just enough BER (X.690, as restricted by RFC 4511, 5.1) to check a message's size and depth before ldap3 parses it.
-//! ldap3 recurses, and waits for as many bytes as a message announces; a stack overflow would end the process.
+//! ldap3 parses recursively, so deep nesting could overflow the stack and abort the process. It also waits for as many
+//! bytes as a message announces.
 
 use std::io;
 
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// Elements within each other. Those of LDAP go five deep.
+/// The maximum nesting depth of elements. LDAP messages are nested five deep.
 const MAX_DEPTH: usize = 16;
-/// Bytes of a message: a group of half a million members, which OpenLDAP sends in one.
+/// The maximum size of a message. It fits a group of 500,000 members, which OpenLDAP sends as one message.
 const MAX_MESSAGE_BYTES: usize = 64 << 20;
-/// Bytes in which a length is written. Active Directory always takes four.
+/// The maximum number of bytes in a long-form length. Active Directory always uses four.
 const MAX_LENGTH_BYTES: usize = 4;
-/// The tag that every message has.
+/// The tag of every LDAP message.
 const SEQUENCE: u8 = 0x30;
-/// Of a tag: the element consists of others.
+/// The tag bit that marks an element that contains other elements.
 const CONSTRUCTED: u8 = 0x20;
-/// Of a length's first byte: the rest of it says how many bytes follow.
+/// If this bit is set in the first byte of a length, the other bits give the number of bytes that follow.
 const LONG_FORM: u8 = 0x80;
 
-/// The tag of the first element, its content, and what follows it.
+/// Splits off the first element, and returns its tag, its content and the remaining bytes.
 pub(crate) fn split(bytes: &[u8]) -> Option<(u8, &[u8], &[u8])> {
     let (&[tag, first], rest) = bytes.split_first_chunk()?;
     let (more, rest) = rest.split_at_checked(length_bytes(first)?)?;
@@ -26,7 +27,7 @@ pub(crate) fn split(bytes: &[u8]) -> Option<(u8, &[u8], &[u8])> {
     Some((tag, content, rest))
 }
 
-/// How many bytes of a length follow its first one; none if LDAP has no such length.
+/// Returns how many bytes of a length follow its first byte, or `None` if the length is not valid in LDAP.
 fn length_bytes(first: u8) -> Option<usize> {
     match first.checked_sub(LONG_FORM) {
         None => Some(0),
@@ -41,7 +42,7 @@ fn length(first: u8, more: &[u8]) -> usize {
     }
 }
 
-/// Whether these are whole elements, none of which lies deeper than in any answer of LDAP.
+/// Returns whether `bytes` consists of complete elements that are nested at most [`MAX_DEPTH`] deep.
 pub(crate) fn is_shallow(bytes: &[u8]) -> bool {
     fits_depth(bytes, MAX_DEPTH)
 }
@@ -57,10 +58,10 @@ fn fits_depth(mut bytes: &[u8], depth: usize) -> bool {
     true
 }
 
-/// Reads one message, and not a byte more; none if the server has closed the connection.
+/// Reads exactly one message. Returns `None` if the server has closed the connection.
 ///
 /// # Errors
-/// Of the kind `Other` if it is no message, or is out of bounds.
+/// Fails with `ErrorKind::Other` if the data is not an LDAP message, or exceeds the size or depth limit.
 pub(crate) async fn read_message(server: &mut (impl AsyncRead + Unpin)) -> io::Result<Option<Vec<u8>>> {
     let no_ldap = || io::Error::other("invalid LDAP message");
     let mut message = Vec::new();

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use ldap3::{LdapError, parse_filter};
 
-/// A text that is shown to nobody.
+/// A string that is hidden from `Debug` output.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Secret(pub String);
 
@@ -18,76 +18,68 @@ impl fmt::Debug for Secret {
 /// How to connect to a directory, and what to read from it.
 #[derive(Debug, Clone, Default)]
 pub struct Config {
-    /// Its servers, in the order in which they are tried: `ldaps://HOST`, or `ldap://HOST`, where StartTLS encrypts.
+    /// The servers, in the order in which they are tried: `ldaps://HOST`, or `ldap://HOST` with StartTLS.
     pub urls: Vec<String>,
-    /// `ldap://` is spoken in plaintext: whoever is on the way reads passwords.
+    /// Disables StartTLS for `ldap://`, which exposes passwords to anyone on the network path.
     pub plaintext: bool,
-    /// The authorities that the servers' certificates must come from, PEM; the machine's if absent.
+    /// A PEM file of the CAs that may issue the servers' certificates. Defaults to the system's CAs.
     pub ca: Option<PathBuf>,
-    /// As whom it is read.
+    /// The account with which the directory is read.
     pub user: String,
-    /// That account's password.
+    /// The password of `user`.
     pub password: Secret,
-    /// Below what people and groups are looked for.
+    /// The base DN under which users and groups are searched.
     pub base: String,
-    /// A filter that fits people; told by the kind of directory if absent.
+    /// The filter that matches users. The default depends on the kind of directory.
     pub people: Option<String>,
-    /// A filter that fits groups; likewise. Empty: groups are not read.
+    /// The filter that matches groups. The default depends on the kind of directory. If empty, groups are not read.
     pub groups: Option<String>,
-    /// The attribute that names people and groups for good; likewise.
+    /// The attribute that holds the permanent id of users and groups. The default depends on the kind of directory.
     pub id: Option<String>,
-    /// The attribute that people sign in with; likewise.
+    /// The attribute that holds the sign-in name. The default depends on the kind of directory.
     pub user_name: Option<String>,
-    /// A filter that fits operators among people; nobody is one by the directory if absent.
+    /// The filter that matches the users who are operators. If unset, the directory makes no user an operator.
     pub operators: Option<String>,
 }
 
-/// Why a directory can't be used, or does not answer as it should.
+/// An invalid configuration, or a failed request to the directory.
 #[derive(Debug, thiserror::Error)]
 pub enum DirectoryError {
-    /// An address is none.
     #[error("invalid ldap_urls entry {0:?}: expected ldaps://HOST[:PORT] or ldap://HOST[:PORT]")]
     Url(String),
-    /// Something must be said.
+    /// The named setting is required, but empty.
     #[error("{0} is required when ldap_urls is set")]
     Empty(&'static str),
-    /// A filter can't be read.
     #[error("invalid {0} {1:?}: expected an LDAP filter, such as (objectClass=person)")]
     Filter(&'static str, String),
-    /// The authorities can't be read.
     #[error("cannot read the CA certificates in {path}: {why}; set ldap_ca to a PEM file")]
     Roots {
-        /// The file.
         path: PathBuf,
-        /// Why.
         why: String,
     },
-    /// No server answers.
     #[error("no LDAP server is available; {url}: {why}")]
     Unreachable {
-        /// The last one that was tried.
+        /// The last server that was tried.
         url: String,
-        /// What went wrong there.
+        /// The error from that server.
         why: String,
     },
-    /// It does not let Hansard read.
     #[error("the LDAP server rejected ldap_user and ldap_password: {0}")]
     Account(String),
-    /// It answers something else than what was asked for.
+    /// The server returned an error result.
     #[error("the LDAP server refused the request ({code}): {why}")]
     Refused {
-        /// LDAP's result code.
+        /// The LDAP result code.
         code: u32,
-        /// In its words.
+        /// The server's diagnostic message.
         why: String,
     },
-    /// The connection broke, or an answer took too long.
+    /// The connection failed or timed out.
     #[error("the LDAP connection failed: {0}")]
     Broken(String),
-    /// What came is not what ldap3 can read.
+    /// ldap3 could not parse the response.
     #[error("the server's response is not valid LDAP: check the port in ldap_urls")]
     NotLdap,
-    /// More than can be right.
     #[error("the directory has more than {0} matching entries: narrow ldap_base, ldap_people or ldap_groups")]
     TooMany(usize),
 }
@@ -101,7 +93,7 @@ impl From<LdapError> for DirectoryError {
     }
 }
 
-/// What a server says of a refusal, in a line.
+/// Formats a server's diagnostic message as a single line of at most 200 characters.
 pub(crate) fn said(text: &str) -> String {
     let line: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).take(200).collect();
     if line.trim().is_empty() { "no reason given".to_owned() } else { line.trim().to_owned() }
@@ -118,7 +110,7 @@ impl Config {
         if self.base.is_empty() {
             return Err(DirectoryError::Empty("ldap_base"));
         }
-        // Servers take a name without a password for somebody who does not want to say who it is.
+        // Servers treat a bind with a name but no password as anonymous.
         if !self.user.is_empty() && self.password.0.is_empty() {
             return Err(DirectoryError::Empty("ldap_password"));
         }
@@ -134,7 +126,7 @@ impl Config {
     }
 }
 
-/// Whether it names a server, and nothing else.
+/// Returns whether `url` is an LDAP URL with only a host and an optional port.
 fn is_server(url: &str) -> bool {
     let rest = url.strip_prefix("ldaps://").or_else(|| url.strip_prefix("ldap://"));
     let Some(authority) = rest.map(|rest| rest.strip_suffix('/').unwrap_or(rest)) else { return false };
@@ -159,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_not_work_is_said_before_anybody_is_asked() {
+    fn invalid_config_is_rejected_without_connecting() {
         config().check().unwrap();
         for url in ["ldap://127.0.0.1:7389", "ldaps://[::1]:636/", "ldap://dc"] {
             assert!(is_server(url), "{url}");

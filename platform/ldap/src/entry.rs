@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use ldap3::ResultEntry;
 
-/// Its name, and its values by attribute, in small letters.
+/// An entry's DN and its values, keyed by lowercase attribute name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) dn: String,
@@ -12,7 +12,7 @@ pub(crate) struct Entry {
 }
 
 impl Entry {
-    /// Reads one; none for what is no entry, such as a reference to another server.
+    /// Parses a search result. Returns `None` if it is not an entry, such as a referral to another server.
     pub(crate) fn read(found: ResultEntry) -> Option<Self> {
         if found.is_ref() || found.is_intermediate() {
             return None;
@@ -30,32 +30,33 @@ impl Entry {
         Some(Self { dn, values })
     }
 
-    /// The first value's bytes; empty if there is none.
+    /// Returns the attribute's first value, or an empty slice if it has none.
     pub(crate) fn bytes(&self, attribute: &str) -> &[u8] {
         self.all(attribute).first().map_or(&[], Vec::as_slice)
     }
 
-    /// The first value as a text without blanks at its ends; empty if there is none.
+    /// Returns the attribute's first value as a trimmed string, or an empty string if it has none.
     pub(crate) fn text(&self, attribute: &str) -> &str {
         std::str::from_utf8(self.bytes(attribute)).unwrap_or_default().trim()
     }
 
-    /// The first of these attributes that has a text.
+    /// Returns the text of the first of `attributes` that is not empty.
     pub(crate) fn one_of(&self, attributes: &[&str]) -> &str {
         attributes.iter().map(|attribute| self.text(attribute)).find(|text| !text.is_empty()).unwrap_or_default()
     }
 
-    /// All values.
+    /// Returns all values of the attribute.
     pub(crate) fn all(&self, attribute: &str) -> &[Vec<u8>] {
         self.values.get(&attribute.to_ascii_lowercase()).map_or(&[], Vec::as_slice)
     }
 
-    /// All values that are texts.
+    /// Returns the attribute's values that are valid UTF-8.
     pub(crate) fn texts(&self, attribute: &str) -> impl Iterator<Item = &str> {
         self.all(attribute).iter().filter_map(|value| std::str::from_utf8(value).ok())
     }
 
-    /// By what people name this group as their primary one: its SID in Active Directory, else its number (RFC 2307). Empty if they can't.
+    /// Returns the id by which users name this group as their primary group: the SID in Active Directory, otherwise
+    /// `gidNumber` (RFC 2307). Empty if the group has neither.
     pub(crate) fn group_number(&self) -> &[u8] {
         match self.bytes("objectSid") {
             [] => self.bytes("gidNumber"),
@@ -63,7 +64,8 @@ impl Entry {
         }
     }
 
-    /// The same of a person's primary group. In Active Directory it is in the person's domain, and its SID ends with its number there.
+    /// Returns the id of this user's primary group, in the form of [`Self::group_number`]. In Active Directory, that is
+    /// the user's own SID with the last component replaced by `primaryGroupID`.
     pub(crate) fn primary_group(&self) -> Vec<u8> {
         match (self.bytes("objectSid").split_last_chunk::<4>(), self.text("primaryGroupID").parse::<u32>()) {
             (Some((domain, _)), Ok(number)) => [domain, &number.to_le_bytes()].concat(),
@@ -71,13 +73,14 @@ impl Entry {
         }
     }
 
-    /// The domain that it is in, as people write it: `example.com`.
+    /// Returns the DNS name of the entry's domain, such as `example.com`.
     pub(crate) fn domain(&self) -> String {
         let dn = plain(&self.dn);
         dn.split(',').filter_map(|part| part.strip_prefix("dc=")).collect::<Vec<_>>().join(".")
     }
 
-    /// What an attribute says that names things for good: a text, Active Directory's ids as people write them, else the bytes in hexadecimal.
+    /// Formats a permanent id attribute: `objectGUID` in the usual GUID notation, text as it is, and other bytes in
+    /// hexadecimal.
     pub(crate) fn id(&self, attribute: &str) -> String {
         let bytes = self.bytes(attribute);
         match <&[u8; 16]>::try_from(bytes) {
@@ -90,12 +93,12 @@ impl Entry {
     }
 }
 
-/// An entry's name as it can be compared: servers differ in case and blanks between what they store and what they say.
+/// Normalises a DN for comparison. Servers can return the same DN with different case and spacing.
 pub(crate) fn plain(dn: &str) -> String {
     dn.split(',').map(|part| part.trim_start().to_lowercase()).collect::<Vec<_>>().join(",")
 }
 
-/// The first three parts are little-endian.
+/// Formats a GUID, whose first three fields are little-endian.
 fn guid_text(guid: &[u8; 16]) -> String {
     let [a, b, c, d, e] = [&guid[..4], &guid[4..6], &guid[6..8], &guid[8..10], &guid[10..]];
     format!(
@@ -126,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ids_are_written_as_people_know_them() {
+    fn ids_and_domains_use_conventional_notation() {
         let guid = [0x33, 0x22, 0x11, 0x00, 0x55, 0x44, 0x77, 0x66, 0x88, 0x99, 0xaa, 0xbb, 0xcc, 0xdd, 0xee, 0xff];
         let found = entry("cn=a", &[("objectGUID", &guid), ("entryUUID", b"0a-1 "), ("odd", &[0xff, 1])]);
         assert_eq!(found.id("objectGUID"), "00112233-4455-6677-8899-aabbccddeeff");

@@ -11,44 +11,44 @@ use crate::link::Link;
 use crate::person::MARKS;
 use crate::snapshot::PersonEntry;
 
-/// Groups that are taken over.
+/// The maximum number of imported groups. The same limit applies separately to nested groups.
 const MAX_GROUPS: usize = 10_000;
-/// Groups of which only the names are looked at, to tell them from people and computers.
+/// The maximum number of group DNs that are listed to distinguish groups from users and computers.
 const MAX_NAMES: usize = 500_000;
-/// Members of all groups together, as the directory lists them.
+/// The maximum total number of direct members of all groups.
 const MAX_MEMBERS: usize = 2_000_000;
-/// Attributes that list members: by the names of their entries, or by their `uid`.
+/// The attributes that list a group's members, by DN or by `uid`.
 const MEMBERS: [&str; 3] = ["member", "uniqueMember", "memberUid"];
 
-/// A group.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Group {
-    /// What names it for good.
+    /// The group's permanent id.
     pub id: String,
-    /// What people call it.
+    /// The group's `cn`.
     pub name: String,
-    /// The ids of the people in it, ascending.
+    /// The ids of all users in the group, including through nested groups.
     pub members: BTreeSet<String>,
 }
 
-/// What was known after the look before, by which it is told whether anything has changed.
+/// The state from the previous sync, which is used to detect whether any group has changed.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct KnownGroups {
-    /// Marks are those of one server.
+    /// The server that was read. Change marks are only comparable within one server.
     server: String,
-    /// Those of the groups that are taken over, by id.
+    /// The change marks of the imported groups, by id.
     taken: BTreeMap<String, String>,
-    /// Those of the groups within them that are not, by name.
+    /// The change marks of the nested groups that are not imported, by DN.
     inner: BTreeMap<String, String>,
-    /// Who has which group as the primary one.
+    /// A hash of all users' primary groups.
     primary: u64,
 }
 
 impl Directory {
-    /// All groups, unless none has changed since `known`, which is then what it was. `people`: who is there.
+    /// Returns all groups and updates `known`, or returns `None` if no group has changed. `people` lists all users in
+    /// the directory.
     ///
     /// # Errors
-    /// The directory can't be asked, or did not say all.
+    /// Fails if the directory is unavailable or its response is incomplete.
     pub async fn groups(
         &self,
         people: &[PersonEntry],
@@ -91,20 +91,21 @@ impl Directory {
 }
 
 impl KnownGroups {
-    /// Whether changes can be told by marks at all.
+    /// Returns whether every group has a change mark, without which changes cannot be detected.
     fn are_marked(&self) -> bool {
         self.taken.values().chain(self.inner.values()).all(|mark| !mark.is_empty())
     }
 }
 
-/// The groups within others that are not among those that are taken over.
+/// Reads the groups that are members of other groups, but are not imported themselves.
 struct NestedGroups<'a> {
     link: Link,
     base: &'a str,
-    /// A filter that fits all groups.
+    /// A filter that matches all groups.
     any: String,
     wanted: Vec<&'a str>,
-    /// Those of all groups below the base, once they were needed: most members are no groups, and need not be asked about one by one.
+    /// The DNs of all groups under the base, loaded on first use. Most members are not groups, so this saves one
+    /// request for each of them.
     names: Option<HashSet<String>>,
     count: usize,
 }
@@ -144,7 +145,8 @@ impl NestedGroups<'_> {
     }
 }
 
-/// A group that another one names. It may lie where the reader sees nothing, or at another server.
+/// Reads a group that is a member of another group. Returns `None` if the server refuses, since the entry may be hidden
+/// from the reading account or be on another server.
 async fn inner_entry(link: &mut Link, dn: &str, any: &str, wanted: &[&str]) -> Result<Option<Entry>, DirectoryError> {
     match link.entry(dn, any, wanted).await {
         Err(DirectoryError::Refused { code, why }) => {
@@ -155,12 +157,13 @@ async fn inner_entry(link: &mut Link, dn: &str, any: &str, wanted: &[&str]) -> R
     }
 }
 
-/// The names of a group's members.
+/// Returns the DNs of a group's members.
 fn members(group: &Entry) -> impl Iterator<Item = &str> {
     group.texts("member").chain(group.texts("uniqueMember"))
 }
 
-/// Reads the members that are left out at first. Active Directory lists 1,500 at once, under the name `member;range=0-1499`.
+/// Fetches the rest of a long member list. Active Directory returns 1,500 members at a time, under an attribute name
+/// such as `member;range=0-1499`.
 async fn read_members(link: &mut Link, entry: &mut Entry, count: &mut usize) -> Result<(), DirectoryError> {
     while let Some((name, next)) = entry.values.keys().find_map(|name| Some((name.clone(), range_end(name)?))) {
         let part = entry.values.remove(&name).unwrap_or_default();
@@ -179,13 +182,14 @@ async fn read_members(link: &mut Link, entry: &mut Entry, count: &mut usize) -> 
     if *count > MAX_MEMBERS { Err(DirectoryError::TooMany(MAX_MEMBERS)) } else { Ok(()) }
 }
 
-/// Of a name such as `member;range=0-1499`: where the next part begins, if this was not the last.
+/// Parses an attribute name such as `member;range=0-1499`. The inner value is the start of the next range, or `None`
+/// for the last range.
 fn range_end(name: &str) -> Option<Option<usize>> {
     let (_, end) = name.strip_prefix("member;range=")?.split_once('-')?;
     Some(end.parse::<usize>().ok().map(|last| last + 1))
 }
 
-/// Changes with whatever anybody's primary group is.
+/// Returns a hash that changes when any user's primary group changes.
 fn primary(people: &[PersonEntry]) -> u64 {
     let mut all: Vec<_> = people.iter().map(|there| (&there.primary_group, &there.id)).collect();
     all.sort_unstable();
@@ -194,7 +198,8 @@ fn primary(people: &[PersonEntry]) -> u64 {
     hash.finish()
 }
 
-/// The groups with all people in them. `inner`: groups that are not taken over themselves.
+/// Returns the groups in `found` with their direct and indirect members. `nested` holds the nested groups that are not
+/// imported themselves.
 fn joined(id: &str, found: &[Entry], inner: &[Entry], people: &[PersonEntry]) -> Vec<Group> {
     let by_dn: HashMap<String, &str> = people.iter().map(|there| (plain(&there.dn), there.id.as_str())).collect();
     let by_uid: HashMap<String, &str> =
@@ -209,12 +214,12 @@ fn joined(id: &str, found: &[Entry], inner: &[Entry], people: &[PersonEntry]) ->
         let (mut all, mut seen, mut next) = (BTreeSet::<&str>::new(), HashSet::from([plain(&group.dn)]), vec![group]);
         while let Some(entry) = next.pop() {
             all.extend(entry.texts("memberUid").filter_map(|name| by_uid.get(&name.to_lowercase())).copied());
-            // [MS-ADA3], 2.120: whoever has it as the primary group is in it, though it does not list them.
+            // [MS-ADA3], 2.120: users who have this primary group are members, although the group does not list them.
             all.extend(by_primary.get(entry.group_number()).into_iter().flatten());
             for dn in members(entry).map(plain) {
                 match (by_dn.get(&dn), groups.get(&dn)) {
                     (Some(person), _) => drop(all.insert(*person)),
-                    // A group may be in itself, by way of others.
+                    // Group nesting can have cycles.
                     (None, Some(inner)) if seen.insert(dn) => next.push(inner),
                     _ => {}
                 }
@@ -244,10 +249,10 @@ mod tests {
         group.members.iter().map(String::as_str).collect()
     }
 
-    // Promise directory-is-followed: Whoever is in a group of the directory, by whatever way, is in it here; a person
-    // whom one domain controller does not have yet stays in.
+    // Promise directory-is-followed: Direct and indirect members of a directory group are members in Hansard too. A
+    // user whom one domain controller does not have yet stays a member.
     #[test]
-    fn who_is_in_a_group_within_a_group_is_in_it() {
+    fn nested_group_members_belong_to_outer_group() {
         let found = [
             entry(
                 "cn=All,dc=x",
@@ -260,7 +265,7 @@ mod tests {
             entry("cn=posix,dc=x", &[("id", b"3"), ("cn", b"Posix"), ("memberUid", b"Ann"), ("memberUid", b"nobody")]),
             entry("cn=nameless,dc=x", &[("cn", b"Nameless")]),
         ];
-        // One that the filter for groups does not fit.
+        // A group that the group filter does not match.
         let inner = [entry("cn=boston,ou=other,dc=x", &[("member", b"uid=cleo,ou=people,dc=x")])];
         let people = ["ann", "ben", "cleo"].map(there);
         let groups = joined("id", &found, &inner, &people);
@@ -276,8 +281,8 @@ mod tests {
 
     // Promise directory-is-followed.
     #[test]
-    fn who_has_a_group_as_the_primary_one_is_in_it() {
-        // A SID ends with the group's number in its domain, little-endian: 513 are Domain Users.
+    fn primary_group_counts_as_membership() {
+        // A SID ends with the group's number in its domain, in little-endian. 513 is Domain Users.
         let sid =
             |domain: u8, number: u32| [&[1, 5, 0, 0, 0, 0, 0, 5][..], &[domain; 16], &number.to_le_bytes()].concat();
         let (sales, users, others) = (sid(7, 1_104), sid(7, 513), sid(8, 513));
@@ -299,11 +304,11 @@ mod tests {
         assert_eq!(members, [vec!["ann"], vec!["ben", "cleo"], vec![], vec!["dan"]]);
         let before = primary(&people);
         people[1].primary_group = of(b"1104");
-        assert_ne!(primary(&people), before, "no group's entry changes by that");
+        assert_ne!(primary(&people), before, "the hash detects a new primary group");
     }
 
     #[test]
-    fn long_lists_of_members_come_in_parts() {
+    fn member_range_attribute_gives_next_offset() {
         assert_eq!(range_end("member;range=0-1499"), Some(Some(1_500)));
         assert_eq!(range_end("member;range=1500-*"), Some(None));
         assert_eq!((range_end("member"), range_end("member;range=x")), (None, None));

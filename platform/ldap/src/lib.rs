@@ -1,8 +1,8 @@
-//! Reads people and groups from an LDAP directory, such as Active Directory or OpenLDAP, and checks their passwords.
+//! Reads users and groups from an LDAP directory, such as Active Directory or OpenLDAP, and checks their passwords.
 //!
-//! The directory itself checks a password, by a bind. To keep accounts in step, the directory is listed repeatedly, and
-//! only the entries that have changed since the previous listing are read in full. Everything that servers send is read
-//! within bounds, and a panic in ldap3 fails one request, not the process.
+//! A password is checked by binding to the directory as the user. To keep accounts in sync, the directory is listed
+//! repeatedly, and only the entries that have changed since the previous listing are read in full. All responses are
+//! subject to size limits, and a panic in ldap3 fails one request, not the process.
 
 mod ber;
 mod config;
@@ -24,19 +24,19 @@ use tokio::sync::OnceCell;
 
 use person::Kind;
 
-/// A directory. Each question has a connection of its own, to the first of its servers that answers.
+/// A client for a directory. Each operation opens its own connection to the first server that responds.
 #[derive(Debug)]
 pub struct Directory {
     config: Config,
-    /// Told by the servers themselves.
+    /// Detected on the first connection.
     kind: OnceCell<Kind>,
 }
 
 impl Directory {
-    /// Nobody is asked yet.
+    /// Creates a client without connecting.
     ///
     /// # Errors
-    /// The configuration would not do what was meant.
+    /// Fails if the configuration is invalid.
     pub fn new(config: Config) -> Result<Self, DirectoryError> {
         config.check()?;
         Ok(Self { config, kind: OnceCell::new() })

@@ -20,25 +20,25 @@ use crate::person::Kind;
 use crate::wire::{self, Driver};
 use crate::{Config, Directory, ber};
 
-/// How long a server may take to be reached, encryption included: the next one may do better.
+/// The timeout for connecting, including the TLS handshake. It is short, because the next server may be available.
 const CONNECT: Duration = Duration::from_secs(5);
-/// How long it may take for an answer, or for the next entry of one.
+/// The timeout for a response, or for the next entry of a search result.
 const ANSWER: Duration = Duration::from_secs(20);
-/// Entries in a page: Active Directory gives no more at once.
+/// The number of entries per page, which is Active Directory's maximum.
 const PAGE: i32 = 1_000;
-/// Where Debian keeps the authorities that the machine trusts.
+/// The path of the system's trusted CA certificates on Debian.
 const SYSTEM_ROOTS: &str = "/etc/ssl/certs/ca-certificates.crt";
 
 /// A connection to one server. It is closed when it is dropped.
 pub(crate) struct Link {
     url: String,
     ldap: Ldap,
-    /// The task that speaks with the server; none once a question came to nothing.
+    /// The task that drives the connection. `None` after the connection has failed.
     driver: Option<Driver>,
 }
 
 impl Directory {
-    /// A connection on which the directory can be read.
+    /// Connects to the first available server, and binds as the reading account.
     pub(crate) async fn connect(&self) -> Result<(Link, Kind), DirectoryError> {
         let config = &self.config;
         let tls = tls(config)?;
@@ -72,7 +72,7 @@ impl Link {
         Ok(Self { url: url.to_owned(), ldap, driver: Some(driver) })
     }
 
-    /// Which server it leads to: behind one name there may be several controllers of Active Directory.
+    /// Identifies the connected server. Several Active Directory domain controllers can share one host name.
     pub(crate) async fn server(&mut self, kind: Kind) -> Result<String, DirectoryError> {
         let mut name = String::new();
         if kind == Kind::ActiveDirectory {
@@ -92,10 +92,11 @@ impl Link {
         }
     }
 
-    /// Says who it is from now on: the server's result code, and what it says besides. Whoever has no password is not asked for.
+    /// Binds as `dn`, and returns the result code and the diagnostic message. An empty DN or password is rejected
+    /// without contacting the server.
     pub(crate) async fn bind(&mut self, dn: &str, password: &str) -> Result<(u32, String), DirectoryError> {
         if dn.is_empty() || password.is_empty() {
-            // Servers would take it for nobody in particular, and say yes.
+            // Servers would accept this as an anonymous bind.
             return Ok((49, "the password is empty".to_owned()));
         }
         let Self { ldap, driver, .. } = self;
@@ -104,7 +105,8 @@ impl Link {
         Ok((bound.rc, said(&bound.text)))
     }
 
-    /// All entries below `base` that the filter fits, page by page; more than `most` are refused.
+    /// Calls `on_entry` for each entry under `base` that matches the filter, using paged results. Fails if there are
+    /// more than `max_entries`.
     pub(crate) async fn search(
         &mut self,
         base: &str,
@@ -129,11 +131,12 @@ impl Link {
                         take(entry);
                     }
                 }
-                // What is cut short says so here: whoever is missing in it has not left.
+                // A truncated result fails here, so that the missing users are not treated as deprovisioned.
                 let done = found.finish().await.success()?;
                 let page = done.ctrls.iter().find(|control| matches!(control.0, Some(ControlType::PagedResults)));
                 cookie = match page {
-                    // A control's value is a text to the message, and ldap3 descends into it only now.
+                    // The control's value is an opaque string within the message, so its depth has not been checked
+                    // yet.
                     Some(control) if control.1.val.as_deref().is_some_and(|value| !ber::is_shallow(value)) => {
                         return Err(DirectoryError::NotLdap);
                     }
@@ -148,7 +151,7 @@ impl Link {
         heard(driver, pages).await
     }
 
-    /// The first entries that the filter fits, at most `limit`; at or below `base`.
+    /// Returns up to `limit` entries that match the filter, at or under `base`.
     pub(crate) async fn first(
         &mut self,
         (base, scope): (&str, Scope),
@@ -167,7 +170,7 @@ impl Link {
             }
             let done = found.finish().await;
             match done.rc {
-                // There are more; or nothing is there.
+                // Success, sizeLimitExceeded or noSuchObject.
                 0 | 4 | 32 => Ok(entries),
                 code => Err(DirectoryError::Refused { code, why: said(&done.text) }),
             }
@@ -175,7 +178,7 @@ impl Link {
         heard(driver, first).await
     }
 
-    /// The entry with this name, if it is there and the filter fits it.
+    /// Returns the entry with this DN, if it exists and matches the filter.
     pub(crate) async fn entry(
         &mut self,
         dn: &str,
@@ -186,7 +189,8 @@ impl Link {
     }
 }
 
-/// Waits for an answer. ldap3 panics at what it can't read: here, or in the task that speaks with the server, which then answers nothing more.
+/// Waits for a request's response, and converts panics to errors. ldap3 panics on data that it cannot parse, either in
+/// this task or in the driver task, which then stops responding.
 async fn heard<T>(
     driver: &mut Option<Driver>,
     asked: impl Future<Output = Result<T, DirectoryError>>,
@@ -197,7 +201,7 @@ async fn heard<T>(
         Ok(told) => return told,
     };
     let Some(driver) = driver.take() else { return Err(DirectoryError::Broken(why)) };
-    // If it has ended, it says why.
+    // If the driver has already stopped, its result gives the cause.
     driver.abort();
     Err(match driver.await {
         Err(ended) if ended.is_panic() => DirectoryError::NotLdap,
@@ -209,13 +213,14 @@ async fn heard<T>(
 
 fn line_error(error: LdapError) -> DirectoryError {
     match error {
-        // So it is called what can't be decoded; all that befalls the connection has a kind of its own.
+        // Decoding errors have the kind `Other`. Connection errors all have more specific kinds.
         LdapError::Io { source } if source.kind() == ErrorKind::Other => DirectoryError::NotLdap,
         other => other.into(),
     }
 }
 
-/// Read for each connection, as authorities are renewed while routers run.
+/// Builds the TLS configuration. This is done for each connection, because CA certificates can be renewed while a
+/// router runs.
 fn tls(config: &Config) -> Result<Arc<ClientConfig>, DirectoryError> {
     let mut roots = RootCertStore::empty();
     let needed = !config.plaintext || config.urls.iter().any(|url| url.starts_with("ldaps:"));
@@ -223,7 +228,7 @@ fn tls(config: &Config) -> Result<Arc<ClientConfig>, DirectoryError> {
         let path = config.ca.as_deref().unwrap_or(Path::new(SYSTEM_ROOTS));
         let failed = |why: String| DirectoryError::Roots { path: PathBuf::from(path), why };
         let pem = std::fs::read(path).map(hansard_text::utf8).map_err(|error| failed(error.to_string()))?;
-        // Bundles hold some that cannot be read; the others still count.
+        // Skip the certificates in the bundle that cannot be parsed.
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
         if roots.is_empty() {
             return Err(failed("the file contains no certificates".to_owned()));

@@ -1,61 +1,57 @@
-//! Maps a directory entry to a person. The attributes' names depend on the kind of directory.
+//! Maps a directory entry to a user. The attribute names depend on the kind of directory.
 
 use crate::config::{Config, DirectoryError};
 use crate::entry::Entry;
 use crate::link::Link;
 
-/// By which Active Directory says that it is that.
+/// The capability OID that identifies Active Directory.
 const ACTIVE_DIRECTORY: &str = "1.2.840.113556.1.4.800";
-/// Of `userAccountControl`: the account is disabled.
+/// The bit of `userAccountControl` that marks a disabled account.
 const DISABLED: i64 = 2;
-/// Bytes of the longest id that is taken over.
+/// The maximum length of an id. Users with longer ids are not imported.
 pub(crate) const MAX_ID_BYTES: usize = 256;
-/// Seconds from 1601, where Active Directory's times begin, to 1970.
+/// The seconds from Active Directory's epoch (1601) to the Unix epoch.
 const FROM_1601_S: i64 = 11_644_473_600;
-/// What changes with every change of an entry: in Active Directory, OpenLDAP, and others.
+/// The attributes that change whenever an entry changes, in Active Directory, OpenLDAP and other servers. Their value
+/// is the entry's change mark.
 pub(crate) const MARKS: [&str; 3] = ["uSNChanged", "entryCSN", "modifyTimestamp"];
 
-/// What fits the groups of directories other than Active Directory.
+/// The default group filter for directories other than Active Directory.
 const GROUPS: &str = "(|(objectClass=groupOfNames)(objectClass=groupOfUniqueNames)(objectClass=posixGroup))";
 
-/// What speaks there.
+/// The kind of directory server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
     ActiveDirectory,
-    /// OpenLDAP and those that are like it.
+    /// OpenLDAP and similar servers.
     Other,
 }
 
-/// Somebody, as the directory has them.
+/// A user's profile in the directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Person {
-    /// What names the person for good.
+    /// The permanent id.
     pub id: String,
-    /// What the person signs in with.
+    /// The name with which the user signs in.
     pub user_name: String,
     /// The full name.
     pub name: String,
-    /// The given name.
     pub given_name: String,
-    /// The family name.
     pub family_name: String,
-    /// What the person does.
+    /// The job title.
     pub title: String,
-    /// The department.
     pub department: String,
-    /// Where the person works.
     pub office: String,
-    /// The e-mail address.
     pub email: String,
-    /// A language, as in `de-DE`.
+    /// A language tag, such as `de-DE`.
     pub language: String,
-    /// The account is locked or disabled there.
+    /// Whether the account is locked or disabled in the directory.
     pub inactive: bool,
-    /// When the account ends there, seconds since 1970, if it does.
+    /// When the account expires, in Unix seconds.
     pub ends_s: Option<i64>,
 }
 
-/// What things are called in a directory.
+/// The attribute names and search filters to use for a directory.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AttributeNames<'a> {
     pub(crate) id: &'a str,
@@ -65,7 +61,7 @@ pub(crate) struct AttributeNames<'a> {
 }
 
 impl Kind {
-    /// A filter that fits all groups, among them those that another one fits.
+    /// Returns a filter that matches all groups, including those that `imported_filter` matches.
     pub(crate) fn any_group(self, taken: &str) -> String {
         match self {
             Self::ActiveDirectory => "(objectClass=group)".to_owned(),
@@ -73,7 +69,7 @@ impl Kind {
         }
     }
 
-    /// Asks a server.
+    /// Detects the kind from the server's root DSE.
     pub(crate) async fn ask(link: &mut Link) -> Result<Self, DirectoryError> {
         let said = link.entry("", "(objectClass=*)", &["supportedCapabilities"]).await?.unwrap_or_default();
         Ok(match said.texts("supportedCapabilities").any(|capability| capability == ACTIVE_DIRECTORY) {
@@ -82,7 +78,7 @@ impl Kind {
         })
     }
 
-    /// What things are called there, unless the configuration says it.
+    /// Returns the configured names and filters, using this kind's defaults for those that are unset.
     pub(crate) fn names(self, config: &Config) -> AttributeNames<'_> {
         let (id, user_name, people, groups) = match self {
             Self::ActiveDirectory => (
@@ -103,7 +99,7 @@ impl Kind {
 }
 
 impl<'a> AttributeNames<'a> {
-    /// All that is read of a person.
+    /// Returns the attributes that are read for a user.
     pub(crate) fn attributes(&self) -> Vec<&'a str> {
         let mut wanted = vec![self.id, self.user_name];
         wanted.extend([
@@ -128,12 +124,13 @@ impl<'a> AttributeNames<'a> {
         wanted
     }
 
-    /// What somebody signs in with. Accounts of Active Directory need not have the longer name.
+    /// Returns the user's sign-in name. It has fallbacks, because an Active Directory account need not have a
+    /// `userPrincipalName`.
     pub(crate) fn user_name_of(&self, entry: &Entry) -> String {
         entry.one_of(&[self.user_name, "sAMAccountName", "uid", "mail"]).to_owned()
     }
 
-    /// Somebody, if the entry says who it is.
+    /// Converts an entry to a user. Returns `None` if the entry lacks a valid id or a user name.
     pub(crate) fn person(&self, entry: &Entry) -> Option<Person> {
         let (id, user_name) = (entry.id(self.id), self.user_name_of(entry));
         if id.is_empty() || id.len() > MAX_ID_BYTES || user_name.is_empty() {
@@ -144,7 +141,7 @@ impl<'a> AttributeNames<'a> {
         let whole = format!("{given_name} {family_name}").trim().to_owned();
         let name = [one(&["displayName", "cn"]), whole, user_name.clone()].into_iter().find(|name| !name.is_empty());
         let control: i64 = entry.text("userAccountControl").parse().unwrap_or(0);
-        // Set by an administrator; any other time there is over after a while.
+        // This value means a permanent lock by an administrator. Any other value is a temporary lockout.
         let locked = entry.text("pwdAccountLockedTime") == "000001010000Z";
         Some(Person {
             id,
@@ -164,13 +161,13 @@ impl<'a> AttributeNames<'a> {
 }
 
 impl Person {
-    /// Whether the person may come in at this time, seconds since 1970.
+    /// Returns whether the user may sign in at `now_s` (Unix seconds).
     pub fn is_active(&self, now_s: i64) -> bool {
         !self.inactive && self.ends_s.is_none_or(|ends_s| ends_s > now_s)
     }
 }
 
-/// Tenths of microseconds since 1601; nothing and the greatest number mean never.
+/// Converts `accountExpires`, in units of 100 ns since 1601, to Unix seconds. 0 and `i64::MAX` mean never.
 fn ends_s(text: &str) -> Option<i64> {
     let ticks: i64 = text.parse().ok()?;
     (ticks > 0 && ticks < i64::MAX).then(|| ticks / 10_000_000 - FROM_1601_S)
@@ -182,7 +179,7 @@ mod tests {
     use crate::entry::entry;
 
     #[test]
-    fn people_are_read_as_either_kind_of_directory_has_them() {
+    fn users_are_parsed_from_active_directory_and_openldap() {
         let config = Config::default();
         let names = Kind::ActiveDirectory.names(&config);
         let ann = entry(

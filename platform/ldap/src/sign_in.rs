@@ -1,4 +1,4 @@
-//! Has the directory itself check a password. Nothing of the password is stored here.
+//! Checks a password by binding to the directory as the user. The password is never stored.
 
 use ldap3::{Scope, ldap_escape};
 
@@ -8,28 +8,28 @@ use crate::entry::Entry;
 use crate::link::Link;
 use crate::person::{Kind, Person};
 
-/// The server does not take name and password together; the account is locked; or it will not say.
+/// The result codes of a refused sign-in: invalidCredentials, constraintViolation (a locked account),
+/// unwillingToPerform and insufficientAccessRights.
 const NOT_LET_IN: [u32; 4] = [49, 19, 53, 50];
-/// What Active Directory says of a password that is right, and can't be used: it has ended, or has to be changed at the next sign-in.
+/// Active Directory's diagnostics for a correct password that has expired, or must be changed at the next sign-in.
 const TO_CHANGE: [&str; 2] = ["data 532,", "data 773,"];
 
 /// The outcome of an attempt to sign in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SignIn {
-    /// It is them.
+    /// The password is correct.
     In {
-        /// Who.
         person: Box<Person>,
-        /// The filter for operators fits them.
+        /// Whether the user matches the operator filter.
         operator: bool,
     },
-    /// It is them, and they have to change their password before they come in anywhere.
+    /// The password is correct, but the user must change it before signing in anywhere.
     MustChange,
-    /// It is not their password, or they are not let in.
+    /// The password is wrong, or the account may not sign in.
     Refused,
 }
 
-/// The person whom a user name belongs to, before the password is checked.
+/// The user to whom a user name belongs, before the password is checked.
 pub struct Claimant {
     link: Link,
     dn: String,
@@ -38,12 +38,13 @@ pub struct Claimant {
 }
 
 impl Directory {
-    /// Who signs in by this name; nobody, if there is none or several.
+    /// Finds the user with this sign-in name. Returns `None` if there is no such user or several, or if the account is
+    /// inactive.
     ///
     /// # Errors
-    /// The directory can't be asked.
+    /// Fails if the directory is unavailable.
     pub async fn find(&self, name: &str) -> Result<Option<Claimant>, DirectoryError> {
-        // People of Active Directory write their domain before their name.
+        // Active Directory users may enter `DOMAIN\user`.
         let name = name.rsplit_once('\\').map_or(name, |(_, name)| name).trim();
         if name.is_empty() {
             return Ok(None);
@@ -59,7 +60,7 @@ impl Directory {
         let place = (self.config.base.as_str(), Scope::Subtree);
         let mut found = link.first(place, &format!("(&{}{by})", names.people), &wanted, 2).await?;
         if let (true, Kind::ActiveDirectory, Some((short, domain))) = (found.is_empty(), kind, name.rsplit_once('@')) {
-            // Whoever has no such name of their own has this one, as at Windows.
+            // As on Windows, `sAMAccountName@domain` is accepted as an implicit user principal name.
             let filter = format!("(&{}{})", names.people, by_short_name(short));
             found = link.first(place, &filter, &wanted, 2).await?;
             found.retain(|entry| entry.domain().eq_ignore_ascii_case(domain));
@@ -84,15 +85,15 @@ impl Directory {
 }
 
 impl Claimant {
-    /// Who it would be.
+    /// Returns the user's profile. The user is not authenticated yet.
     pub fn person(&self) -> &Person {
         &self.person
     }
 
-    /// Whether the directory takes this password for them. It counts wrong ones, and locks the account after some.
+    /// Checks the user's password. The directory counts failed attempts, and may lock the account.
     ///
     /// # Errors
-    /// The directory can't be asked.
+    /// Fails if the directory is unavailable.
     pub async fn check(mut self, password: &str) -> Result<SignIn, DirectoryError> {
         match self.link.bind(&self.dn, password).await? {
             (0, _) => Ok(SignIn::In { person: self.person, operator: self.operator }),
@@ -114,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_to_change_their_password_hears_it_and_nobody_else_does() {
+    fn only_expired_or_reset_passwords_give_must_change() {
         // Microsoft, "Common Active Directory bind errors".
         let said = |data| {
             format!("80090308: LdapErr: DSID-0C090439, comment: AcceptSecurityContext error, data {data}, v4563")

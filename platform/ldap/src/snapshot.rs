@@ -1,4 +1,4 @@
-//! Lists the people in the directory, and reads the entries that have changed since the previous listing.
+//! Lists the users in the directory, and reads the entries that have changed since the previous listing.
 
 use std::collections::{HashMap, HashSet};
 
@@ -7,51 +7,52 @@ use crate::config::DirectoryError;
 use crate::entry::Entry;
 use crate::person::{AttributeNames, MARKS, MAX_ID_BYTES, Person};
 
-/// People of a directory that are taken over: more than any company has that runs a cluster.
+/// The maximum number of imported users. It is more than any company with one cluster has.
 const MAX_PEOPLE: usize = 500_000;
-/// When an entry was last changed: in Active Directory, and in others.
+/// The attributes that hold the modification time, in Active Directory and in other servers.
 const CHANGED: [&str; 2] = ["whenChanged", "modifyTimestamp"];
-/// Entries that are read one by one; where more have changed, all are read together.
+/// The maximum number of changed entries that are read individually. If more have changed, one search reads all
+/// entries.
 const ONE_BY_ONE: usize = 200;
 
-/// The marks of entries, by id, of each server: controllers of Active Directory have marks of their own for the same entries.
+/// The entries' change marks, by server and then by id. Each Active Directory domain controller has its own marks for
+/// the same entries.
 pub type Marks = HashMap<String, HashMap<String, String>>;
 
-/// The identifying attributes of a person who is listed in the directory.
+/// The identifying attributes of a user who is listed in the directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PersonEntry {
-    /// What names the person for good.
+    /// The permanent id.
     pub id: String,
-    /// What the person signs in with.
+    /// The name with which the user signs in.
     pub user_name: String,
-    /// What groups by RFC 2307 call the person.
+    /// The name by which RFC 2307 groups list the user.
     pub uid: String,
-    /// The entry's name.
     pub dn: String,
-    /// What names the person's primary group; empty if there is none.
+    /// The id of the user's primary group, or empty if there is none.
     pub primary_group: Vec<u8>,
-    /// When the entry was last changed, as the server has it: the digits of year, month, day, hour, minute and second, UTC.
+    /// The entry's modification time according to the server, as `YYYYMMDDhhmmss` in UTC.
     pub changed: String,
-    /// Changes with every change of the entry; empty where the server tells none.
+    /// A value that changes whenever the entry changes. Empty if the server provides none.
     pub mark: String,
 }
 
 /// The result of listing the directory once.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DirectorySnapshot {
-    /// Which server was asked.
+    /// The server that was read.
     pub server: String,
-    /// Everybody who is there. Whoever is not has left.
+    /// All users in the directory. A user who is not listed has been deprovisioned.
     pub there: Vec<PersonEntry>,
-    /// Those whose entries have changed, as they are now.
+    /// The current profiles of the users whose entries have changed.
     pub changed: Vec<Person>,
 }
 
 impl Directory {
-    /// Looks who is there. `known`: the marks of earlier looks; entries that still have theirs are not read again.
+    /// Lists the directory's users. Only entries whose change mark differs from the one in `known` are read in full.
     ///
     /// # Errors
-    /// The directory can't be asked, or did not say all: then nothing is known of anybody.
+    /// Fails if the directory is unavailable or its response is incomplete. No partial result is returned.
     pub async fn look(&self, known: &Marks) -> Result<DirectorySnapshot, DirectoryError> {
         let (mut link, kind) = self.connect().await?;
         let (names, base) = (kind.names(&self.config), self.config.base.as_str());
