@@ -1,4 +1,4 @@
-//! A disk that fills up under one node of three.
+//! The disk of one of three nodes fills up.
 
 use std::{
     fs::OpenOptions,
@@ -15,8 +15,9 @@ use crate::{
     talk::{Talk, client},
 };
 
-/// A cluster whose third node has a disk of its own, of 1 GiB: a node takes no messages below 512 MiB of room. The disk is
-/// mounted where only the cluster sees it, and ends with it. `None`: this machine lets root alone mount, and `make faults` tests it.
+/// Starts a cluster whose third node has its own 1 GiB disk. A node refuses messages below 512 MiB of free space. The
+/// disk is mounted in the cluster's own namespace, and disappears with the cluster. Returns `None` if only root may
+/// mount on this machine; `make faults` then covers the case.
 fn cluster_with_a_small_disk() -> Option<(Cluster, PathBuf)> {
     let root = rustix::process::geteuid().is_root();
     let apart: &[&str] = if root { &["--mount"] } else { &["--user", "--map-root-user", "--mount"] };
@@ -31,12 +32,12 @@ fn cluster_with_a_small_disk() -> Option<(Cluster, PathBuf)> {
     let mut command = Command::new("unshare");
     command.args(apart).args(["sh", "-ec", script, env!("CARGO_BIN_EXE_hansard")]);
     let cluster = Cluster::start_by(command, &["--nodes", "3", "--routers", "1"]);
-    // As its first node sees it, which stays alive.
+    // Reach the mount through the first node's root, because that node stays alive.
     let seen = format!("/proc/{}/root{}", cluster.ready.nodes[0].pid, cluster.ready.nodes[2].data.display());
     Some((cluster, PathBuf::from(seen)))
 }
 
-/// Fills a disk until so many bytes are left, or it is full.
+/// Fills a disk until `leave` bytes are free, or the disk is full.
 fn fill(disk: &Path, leave: u64) {
     let mut filler = OpenOptions::new().create(true).append(true).open(disk.join("filler")).unwrap();
     let block = vec![0; 256 << 10];
@@ -54,7 +55,7 @@ fn make_room(disk: &Path) {
 
 // Promise full-disk-loses-nothing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_disk_that_fills_up_is_named_and_loses_nothing_and_is_forgotten_when_there_is_room() {
+async fn full_disk_loses_nothing_and_node_recovers_with_free_space() {
     let Some((cluster, disk)) = cluster_with_a_small_disk() else {
         println!("SKIPPED: this user cannot mount a disk (unshare --user --map-root-user --mount); run as root");
         return;
@@ -62,7 +63,7 @@ async fn a_disk_that_fills_up_is_named_and_loses_nothing_and_is_forgotten_when_t
     let node = &cluster.ready.nodes[2];
     nearly_full(&cluster, &disk).await;
 
-    // Now to the last byte, again and again, while people talk: the node ends rather than guess, and the others go on.
+    // Keep the disk completely full under load. The node must exit rather than guess, and the other nodes continue.
     let talk = Talk::start(&cluster, 6).await;
     let mut writers = Vec::new();
     for n in 0..8 {
@@ -73,27 +74,27 @@ async fn a_disk_that_fills_up_is_named_and_loses_nothing_and_is_forgotten_when_t
             while writer.send(&room, text.clone()).await.is_ok() {}
         }));
     }
-    eventually("the node ends", || {
+    eventually("the node exits", || {
         fill(&disk, 0);
         !Path::new(&format!("/proc/{}", node.pid)).exists()
     })
     .await;
     writers.iter().for_each(tokio::task::JoinHandle::abort);
-    // What ends it may be its own look at the disk, or a write that comes before the next look.
+    // The exit is caused either by the node's periodic disk check, or by a write that fails before the next check.
     let log = std::fs::read_to_string(cluster.data().join("logs/node3.log")).unwrap();
     let reasons = ["the disk is nearly full", "the disk is full", "No space left on device"];
-    assert!(reasons.iter().any(|reason| log.contains(reason)), "its log does not say why it ended");
+    assert!(reasons.iter().any(|reason| log.contains(reason)), "the log does not say why the node exited");
     talk.goes_on(20).await;
     make_room(&disk);
     cluster.restart_child("node3");
     eventually("the node is back", || ready(&node.metrics)).await;
-    eventually("it takes messages", || metric(&node.metrics, "hansard_node_accepting") == 1).await;
+    eventually("the node accepts messages", || metric(&node.metrics, "hansard_node_accepting") == 1).await;
     talk.goes_on(20).await;
     talk.finish().await;
 }
 
-/// With little room left, what the node leads is refused by name at most until the others lead it, which they do while there is
-/// still no room; then the same requests are done. Reads go on.
+/// Checks a nearly full disk. The node's shards refuse writes with `STORAGE_FULL` only until other nodes take over as
+/// leaders, which happens while the disk is still full. Retries then succeed. Reads keep working throughout.
 async fn nearly_full(cluster: &Cluster, disk: &Path) {
     const ROOMS: usize = 36;
     let metrics = &cluster.ready.nodes[2].metrics;
@@ -117,19 +118,19 @@ async fn nearly_full(cluster: &Cluster, disk: &Path) {
     }
     let room = &rooms[0];
     let list = ListHistoryRequest { room: room.clone(), ..ListHistoryRequest::default() };
-    let page: ListHistoryResponse = alice.call("MessageService/ListHistory", &list).await.expect("reads go on");
+    let page: ListHistoryResponse = alice.call("MessageService/ListHistory", &list).await.expect("reads still work");
     let done = 1 + u64::from(refused.iter().all(|(_, refused)| *refused != room));
-    assert_eq!(page.head_seq, done, "what is refused is not done");
+    assert_eq!(page.head_seq, done, "a refused send has no effect");
 
     let (waiting, room) = (client(cluster, "alice").await, room.clone());
-    let waiting = tokio::spawn(async move { waiting.send(&room, "as soon as somebody takes it").await });
-    eventually("the others lead all", || metric(metrics, "hansard_node_leaders") == 0).await;
-    waiting.await.unwrap().expect("the SDK tries until somebody takes it");
+    let waiting = tokio::spawn(async move { waiting.send(&room, "as soon as a leader takes it").await });
+    eventually("the other nodes lead all shards", || metric(metrics, "hansard_node_leaders") == 0).await;
+    waiting.await.unwrap().expect("the SDK retries until a leader accepts");
     for (id, room) in refused {
-        let acked = alice.send_with(&id, room, "is there room?").await.expect("the same request is done now");
+        let acked = alice.send_with(&id, room, "is there room?").await.expect("the retry succeeds");
         assert!((2..=3).contains(&acked.seq));
     }
-    assert_eq!(metric(metrics, "hansard_node_accepting"), 0, "there is no room yet");
+    assert_eq!(metric(metrics, "hansard_node_accepting"), 0, "the disk is still nearly full");
     make_room(disk);
     eventually("the node takes messages", || metric(metrics, "hansard_node_accepting") == 1).await;
 }

@@ -8,7 +8,7 @@ use std::{
 
 use crate::harness::shared;
 
-/// Whether a line is what the page shows, where `…` stands for anything.
+/// Returns whether a line matches the output shown on the page, where `…` is a wildcard.
 fn is_shown(line: &str, shown: &str) -> bool {
     let mut parts = shown.split('…');
     let Some(mut rest) = parts.next().and_then(|start| line.strip_prefix(start)) else { return false };
@@ -20,7 +20,7 @@ fn is_shown(line: &str, shown: &str) -> bool {
 }
 
 #[test]
-fn what_the_page_types_into_a_shell_answers_as_it_shows() {
+fn http_page_commands_print_the_documented_output() {
     run_page("docs/integrate/http.md", 4);
 }
 
@@ -37,7 +37,7 @@ fn run_page(path: &str, output_lines: usize) {
     let (typed, shown): (Vec<&str>, Vec<&str>) = blocks.flat_map(str::lines).partition(|line| line.starts_with("$ "));
     let script: Vec<&str> = typed.iter().map(|line| &line[2..]).collect();
 
-    // A working directory as after `make up`.
+    // Set up a working directory like the one after `make up`.
     let place = tempfile::tempdir().unwrap();
     std::fs::create_dir_all(place.path().join("target/release")).unwrap();
     symlink(env!("CARGO_BIN_EXE_hansard"), place.path().join("target/release/hansard")).unwrap();

@@ -1,4 +1,4 @@
-//! Who may come in, and for how long.
+//! Token validation, expiry and revocation, and the operator role.
 
 use std::time::{Duration, Instant};
 
@@ -14,24 +14,24 @@ use crate::{
 };
 
 both! {
-    // Promise tokens-are-checked: A session ends when its token expires, also on a machine that slept meanwhile.
+    // Promise tokens-are-checked: A session ends when its token expires, even on a machine that was asleep meanwhile.
     an_expired_token_ends_the_session,
     // Promise tokens-are-checked.
     expired_forged_and_foreign_tokens_are_refused,
-    // Promise revoked-within-a-second: A revoked token or person is cut off within 1 s of the ack.
-    a_revoked_token_is_cut_within_a_second_of_the_ack,
+    // Promise revoked-within-a-second: The sessions of a revoked token or user end within 1 s of the ack.
+    revoked_token_is_disconnected_within_a_second,
     // Promise revoked-within-a-second.
-    a_revoked_person_is_cut_and_may_come_back_with_a_new_token,
-    // Promise revoked-within-a-second: A revocation holds also where the issuer's clock is a little ahead, and whoever
-    // comes too early is told from when on new tokens are good.
-    a_person_whose_issuers_clock_is_ahead_is_cut_and_stays_out,
-    // Promise roles-are-enforced: Only operators see where nodes are and how much is said in shards.
-    whoever_is_no_operator_sees_neither_addresses_nor_sizes,
-    // Promise roles-are-enforced: Only operators may make operators' calls, and a node checks the person's epoch.
-    operators_calls_are_refused_to_others,
+    revoked_user_is_disconnected_but_new_token_works,
+    // Promise revoked-within-a-second: A revocation holds even if the issuer's clock is slightly ahead. A user who
+    // returns too early learns when new tokens become valid.
+    revocation_holds_if_the_issuers_clock_is_ahead,
+    // Promise roles-are-enforced: Only operators see the addresses of nodes and the sizes of shards.
+    cluster_status_hides_addresses_and_sizes_from_non_operators,
+    // Promise roles-are-enforced: Only operators may make operator calls, and a node checks the user's epoch.
+    operator_calls_are_refused_for_non_operators,
 }
 
-/// Why a hello with this token fails.
+/// Returns the reason why a hello with this token is refused.
 async fn refused(over: Over, token: String) -> String {
     let conn = Conn::open(over, &shared().ready.routers[0]).await;
     Person::hello(conn, token, &[]).await.err().expect("not admitted")
@@ -39,7 +39,7 @@ async fn refused(over: Over, token: String) -> String {
 
 async fn an_expired_token_ends_the_session(over: Over) {
     let cluster = shared();
-    // On a busy machine so short a token may be over before the router sees it.
+    // On a busy machine, such a short token may expire before the router sees it.
     let mut seconds = 3;
     let mut brief = loop {
         let token = cluster.issue(&["--subject", "brief", "--ttl", &format!("{seconds}s")]);
@@ -77,13 +77,13 @@ async fn expired_forged_and_foreign_tokens_are_refused(over: Over) {
     let why = refused(over, "not a token".to_owned()).await;
     assert!(why.contains("TOKEN_INVALID"), "{why}");
     let expired = cluster.issue(&["--subject", "mallory", "--ttl", "1s"]);
-    // Leeway is part of the product; far more than it must pass. A clock can't be awaited as an event.
+    // Wait well past the product's expiry leeway. There is no event to wait for instead.
     tokio::time::sleep(Duration::from_secs(4)).await;
     let why = refused(over, expired).await;
     assert!(why.contains("TOKEN_EXPIRED"), "{why}");
 }
 
-/// Revokes and returns when the ack came.
+/// Revokes a token or user, and returns the time of the ack.
 async fn revoke(target: Target) -> Instant {
     let mut alice = Person::connect(shared(), Over::Grpc, 1, "alice").await;
     let request = RevokeTokenRequest { request_id: request_id(), target: Some(target) };
@@ -91,7 +91,7 @@ async fn revoke(target: Target) -> Instant {
     Instant::now()
 }
 
-async fn a_revoked_token_is_cut_within_a_second_of_the_ack(over: Over) {
+async fn revoked_token_is_disconnected_within_a_second(over: Over) {
     let cluster = shared();
     let subject = format!("revoked-{}", request_id());
     let token = cluster.issue(&["--subject", &subject]);
@@ -108,14 +108,14 @@ async fn a_revoked_token_is_cut_within_a_second_of_the_ack(over: Over) {
     let cut = watch.await.unwrap();
     assert!(
         cut.saturating_duration_since(acked) < within(Duration::from_secs(1)),
-        "cut {:?} after the ack",
+        "disconnected {:?} after the ack",
         cut - acked
     );
     let why = refused(over, token).await;
     assert!(why.contains("TOKEN_REVOKED"), "{why}");
 }
 
-async fn a_revoked_person_is_cut_and_may_come_back_with_a_new_token(over: Over) {
+async fn revoked_user_is_disconnected_but_new_token_works(over: Over) {
     let cluster = shared();
     let subject = format!("leaver-{}", request_id());
     let token = cluster.issue(&["--subject", &subject]);
@@ -130,12 +130,12 @@ async fn a_revoked_person_is_cut_and_may_come_back_with_a_new_token(over: Over) 
     let cut = watch.await.unwrap();
     assert!(
         cut.saturating_duration_since(acked) < within(Duration::from_secs(1)),
-        "cut {:?} after the ack",
+        "disconnected {:?} after the ack",
         cut - acked
     );
     let why = refused(over, token).await;
     assert!(why.contains("TOKEN_REVOKED"), "{why}");
-    // Issuers' clocks may be ahead, so new tokens are good a few seconds later.
+    // Issuers' clocks may be ahead, so new tokens become valid only a few seconds later.
     let mut back = loop {
         let conn = Conn::open(over, &cluster.ready.routers[1]).await;
         match Person::hello(conn, cluster.issue(&["--subject", &subject]), &[]).await {
@@ -151,7 +151,7 @@ async fn a_revoked_person_is_cut_and_may_come_back_with_a_new_token(over: Over) 
     back.say(&room, "I am back").await;
 }
 
-async fn a_person_whose_issuers_clock_is_ahead_is_cut_and_stays_out(over: Over) {
+async fn revocation_holds_if_the_issuers_clock_is_ahead(over: Over) {
     let cluster = shared();
     let subject = format!("early-{}", request_id());
     let ahead = cluster.issue_ahead(&subject, 4);
@@ -166,7 +166,7 @@ async fn a_person_whose_issuers_clock_is_ahead_is_cut_and_stays_out(over: Over) 
     let cut = watch.await.unwrap();
     assert!(
         cut.saturating_duration_since(acked) < within(Duration::from_secs(1)),
-        "cut {:?} after the ack",
+        "disconnected {:?} after the ack",
         cut - acked
     );
     while acked.elapsed() < Duration::from_secs(8) {
@@ -176,11 +176,11 @@ async fn a_person_whose_issuers_clock_is_ahead_is_cut_and_stays_out(over: Over) 
     }
 }
 
-async fn whoever_is_no_operator_sees_neither_addresses_nor_sizes(over: Over) {
+async fn cluster_status_hides_addresses_and_sizes_from_non_operators(over: Over) {
     let cluster = shared();
     let status = async |subject| -> GetClusterStatusResponse {
         let mut person = Person::connect(cluster, over, 0, subject).await;
-        person.call("ClusterService/GetClusterStatus", &GetClusterStatusRequest {}).await.expect("for everybody")
+        person.call("ClusterService/GetClusterStatus", &GetClusterStatusRequest {}).await.expect("any user may call it")
     };
     let (of_alice, of_bob) = (status("alice").await, status("bob").await);
     assert!(of_alice.nodes.iter().all(|node| !node.address.is_empty()));
@@ -192,20 +192,20 @@ async fn whoever_is_no_operator_sees_neither_addresses_nor_sizes(over: Over) {
     }
 }
 
-async fn operators_calls_are_refused_to_others(over: Over) {
+async fn operator_calls_are_refused_for_non_operators(over: Over) {
     let mut bob = Person::connect(shared(), over, 0, "bob").await;
     let request = RevokeTokenRequest { request_id: request_id(), target: Some(Target::TokenId("x".to_owned())) };
     let refused: Result<RevokeTokenResponse, _> = bob.call("ClusterService/RevokeToken", &request).await;
     assert_eq!(reason(&refused.unwrap_err()), "NOT_OPERATOR");
     let status: GetClusterStatusResponse =
-        bob.call("ClusterService/GetClusterStatus", &GetClusterStatusRequest {}).await.expect("for everybody");
+        bob.call("ClusterService/GetClusterStatus", &GetClusterStatusRequest {}).await.expect("any user may call it");
     assert_eq!((status.nodes.len(), status.shards.len()), (3, 13));
 }
 
-// Promise links-are-encrypted: Nodes accept no peer without a certificate, and only a router may say which person a
-// call is for.
+// Promise links-are-encrypted: Nodes accept no peer without a certificate, and only a router may make a call on behalf
+// of a user.
 #[tokio::test]
-async fn a_nodes_listener_takes_nobody_without_a_certificate_of_the_cluster() {
+async fn node_refuses_peers_without_a_cluster_certificate() {
     let node = &shared().ready.nodes[0];
     let address = node.rpc.trim_start_matches("https://").trim_start_matches("http://");
     let plain = tonic::transport::Endpoint::from_shared(format!("http://{address}")).unwrap().connect().await;
@@ -221,7 +221,7 @@ async fn a_nodes_listener_takes_nobody_without_a_certificate_of_the_cluster() {
 
 // Promise tokens-are-checked.
 #[test]
-fn a_long_command_goes_on_with_the_token_that_its_file_holds_by_then() {
+fn long_running_command_rereads_its_token_file() {
     use std::io::{BufRead, BufReader};
     let cluster = shared();
     let subject = format!("patient-{}", request_id());
@@ -232,7 +232,7 @@ fn a_long_command_goes_on_with_the_token_that_its_file_holds_by_then() {
         std::fs::write(&fresh, cluster.issue(&["--subject", &subject, "--ttl", ttl])).unwrap();
         std::fs::rename(fresh, &file).unwrap();
     };
-    // The first token has to last until the room is made, the command follows it, and the second token is there.
+    // The first token must last until the room exists, the command follows it, and the second token is written.
     let life = Duration::from_secs(13);
     put(&format!("{}s", life.as_secs()));
     let until = Instant::now() + life;
@@ -248,11 +248,11 @@ fn a_long_command_goes_on_with_the_token_that_its_file_holds_by_then() {
     let mut tail = Killed(tail.unwrap());
     let mut lines = BufReader::new(tail.0.stdout.take().unwrap()).lines();
     let mut next =
-        || -> serde_json::Value { serde_json::from_str(&lines.next().expect("the command goes on").unwrap()).unwrap() };
+        || -> serde_json::Value { serde_json::from_str(&lines.next().expect("the command keeps running").unwrap()).unwrap() };
     assert_eq!(next()["kind"], "room_created");
     put("1h");
     let mut seq = 1;
-    // The session of the first token has ended long before this ends.
+    // This loop continues well after the first token's session has ended.
     while Instant::now() < until + Duration::from_secs(3) {
         seq += 1;
         assert!(by_file(&["send", &room, "still here?"]).output().unwrap().status.success());
@@ -262,7 +262,7 @@ fn a_long_command_goes_on_with_the_token_that_its_file_holds_by_then() {
     assert!(seq > 2);
 }
 
-/// A child that ends with its test.
+/// A child process that is killed on drop.
 struct Killed(std::process::Child);
 
 impl Drop for Killed {
@@ -274,7 +274,7 @@ impl Drop for Killed {
 
 // Promise secrets-stay-secret.
 #[test]
-fn no_log_holds_a_token_or_a_text() {
+fn logs_contain_no_tokens_or_message_texts() {
     let cluster = crate::harness::Cluster::start(&["--nodes", "1", "--routers", "1"]);
     let marker = "a-text-that-no-log-may-hold";
     let room = cluster.run("alice", 0, &["room", "create", "quiet", "--output", "json"]);

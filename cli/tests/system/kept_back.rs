@@ -1,4 +1,5 @@
-//! What was said before a wall, a rule or somebody's leaving does not come through by a side door.
+//! Messages written before an information barrier, a content rule or a user's deactivation do not leak by indirect
+//! routes.
 
 use serde_json::json;
 
@@ -37,10 +38,10 @@ answer = "refuse"
 note = "Customers hear nothing of it."
 "#;
 
-// Promise walls-hold: Public rooms, held messages and automatic answers tell nothing that a wall, a rule or a lock
-// keeps back.
+// Promise walls-hold: Public rooms, held messages and automatic replies reveal nothing that an information barrier, a
+// rule or a lockout withholds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them() {
+async fn late_joiner_reads_nothing_that_the_policy_withholds() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     let [alice, rita, sam, eli, gil, dana] =
@@ -52,7 +53,7 @@ async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them
     put_up(&cluster, BOOK);
     let send =
         |who: &Caller, said: &str| who.refusal("MessageService/SendMessage", json!({"room": offer, "text": said}));
-    eventually("the book is in force", || send(&sam, "a discount on falcon") == "HELD_FOR_REVIEW").await;
+    eventually("the policy is enforced", || send(&sam, "a discount on falcon") == "HELD_FOR_REVIEW").await;
 
     rita.ok("RoomService/JoinRoom", json!({"room": lobby}));
     assert!(eli.reads(&lobby, "before noon") && !rita.reads(&lobby, "before noon"));
@@ -60,7 +61,7 @@ async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them
     assert_eq!([from("sam@example.com"), from("nobody@example.com")], ["PERSON_UNKNOWN"; 2]);
 
     alice.ok("AccountService/SetPersonZone", json!({"person": gil.id, "zone": "ZONE_OUTSIDE"}));
-    eventually("whom nobody approved has left the customer's room", || {
+    eventually("the unapproved member is out of the customer's room", || {
         !eli.refusal("MessageService/SendMessage", json!({"room": mixed, "text": "still here"})).is_empty()
     })
     .await;
@@ -73,7 +74,8 @@ async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them
     alice.ok("PolicyService/AllowContact", json!({"person": eli.id, "room": offer}));
     eli.ok("RoomService/JoinRoom", join);
 
-    // What was held before the customer came is refused now, and nothing is said in the name of who was cut off.
+    // A message that was held before the customer joined cannot be released now, and nothing is posted in the name of a
+    // suspended user.
     assert_eq!(send(&eli, "a discount for all"), "HELD_FOR_REVIEW");
     eli.ok(
         "PersonService/SetAbsence",
@@ -97,16 +99,16 @@ async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them
     assert_eq!(moved["endedRules"], json!(["Deals"]), "{moved}");
 }
 
-// Promise members-only: A leaver's bot posts on, and reads nothing until it has another owner.
+// Promise members-only: A deactivated user's bot can still post, but reads nothing until it has a new owner.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leavers_bot_posts_on_and_hears_nothing_until_it_has_another_owner() {
+async fn bot_of_deactivated_owner_can_post_but_not_read() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
     let [alice, ann, lea] = ["alice", "ann", "lea"].map(|name| Caller::new(&cluster, name));
     let bot = Caller::bot(&cluster, "lea");
     let room = ann.room("plans", "PRIVATE", &[&bot]);
     let connect = async || {
         let conn = Conn::open(Over::Grpc, &cluster.ready.routers[0]).await;
-        Person::hello(conn, bot.token.clone(), &[]).await.expect("the bot comes in")
+        Person::hello(conn, bot.token.clone(), &[]).await.expect("the bot connects")
     };
     let mut live = connect().await;
     live.follow(&room, 0).await;
@@ -125,7 +127,7 @@ async fn a_leavers_bot_posts_on_and_hears_nothing_until_it_has_another_owner() {
     assert!(cluster.run("alice", 0, &["people", "ownerless", "--output", "json"]).contains(&bot.id));
     let give = |owner: &Caller| alice.refusal("AccountService/SetBotOwner", json!({"bot": bot.id, "owner": owner.id}));
     assert_eq!((give(&alice), give(&ann)), ("ABOUT_YOU".to_owned(), String::new()));
-    eventually("it reads again", || {
+    eventually("the bot can read again", || {
         bot.ask("MessageService/ListHistory", json!({"room": room})).1.to_string().contains("falcon")
     })
     .await;

@@ -1,4 +1,4 @@
-//! A browser, as far as signing in goes: curl, with a jar of cookies.
+//! A minimal browser for sign-in tests: curl with a cookie jar.
 
 use std::{
     process::{Command, Stdio},
@@ -9,38 +9,37 @@ use serde_json::Value;
 
 use super::Router;
 
-/// One browser.
 pub struct Browser {
     jar: tempfile::NamedTempFile,
-    /// Believes every certificate: what that is about has tests of its own.
+    /// Whether to accept any certificate. Certificate validation has its own tests.
     credulous: bool,
-    /// Where a name leads, as curl's `--connect-to` takes it.
+    /// A host name override, in the format of curl's `--connect-to`.
     route: Mutex<Option<String>>,
 }
 
-/// What came back.
+/// An HTTP response.
 #[derive(Debug)]
 pub struct Page {
     pub code: u16,
-    /// The last answer's head, names in lower case.
+    /// The status line and headers of the last response, with header names in lower case.
     pub head: String,
     pub body: String,
-    /// Where redirects have led.
+    /// The final URL after redirects.
     pub url: String,
 }
 
 impl Page {
-    /// The body as JSON; null if it is none.
+    /// Parses the body as JSON. Returns null if the body is not JSON.
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.body).unwrap_or_default()
     }
 
-    /// Why it was refused.
+    /// Returns the refusal's reason, or an empty string.
     pub fn reason(&self) -> String {
         self.json()["details"][0]["reason"].as_str().unwrap_or_default().to_owned()
     }
 
-    /// A header's values.
+    /// Returns all values of a header.
     pub fn header(&self, name: &str) -> Vec<&str> {
         let of_name = |line: &'_ str| line.split_once(": ").is_some_and(|(found, _)| found.eq_ignore_ascii_case(name));
         self.head.lines().filter(|line| of_name(line)).map(|line| line.split_once(": ").unwrap().1).collect()
@@ -48,44 +47,44 @@ impl Page {
 }
 
 impl Browser {
-    /// One that nobody has used.
+    /// Creates a browser without cookies.
     pub fn new() -> Browser {
         Browser { jar: tempfile::NamedTempFile::new().unwrap(), credulous: false, route: Mutex::default() }
     }
 
-    /// One that believes every certificate.
+    /// Creates a browser that accepts any certificate.
     pub fn credulous() -> Browser {
         Browser { credulous: true, ..Browser::new() }
     }
 
-    /// From now on the name of `site` leads to this router, as by another answer of DNS.
+    /// Sends later requests for `site` to `router`, as if DNS had changed.
     pub fn resolve(&self, site: &str, router: &Router) -> &Browser {
         *self.route.lock().unwrap() = Some(format!("{site}:{}", router.url).replace("http://", ""));
         self
     }
 
-    /// Goes to a place, and wherever that leads.
+    /// Requests a page, following redirects.
     pub fn visit(&self, url: &str) -> Page {
         self.ask(&["--location", "--max-redirs", "12", "-H", "accept: text/html", url])
     }
 
-    /// Goes to a place, and no further.
+    /// Requests a page without following redirects.
     pub fn look(&self, url: &str) -> Page {
         self.ask(&["-H", "accept: text/html", url])
     }
 
-    /// What a page at `site` asks for by POST there.
+    /// Sends a same-origin POST to `site`.
     pub fn post(&self, site: &str, path: &str, body: &str) -> Page {
         self.post_from(site, site, path, body)
     }
 
-    /// What a page at `from` asks for by POST at another site.
+    /// Sends a POST to `site` from a page with the origin `from`.
     pub fn post_from(&self, from: &str, site: &str, path: &str, body: &str) -> Page {
         let origin = format!("origin: {from}");
         self.ask(&["-H", &origin, "-H", "content-type: application/json", "-d", body, &format!("{site}{path}")])
     }
 
-    /// The same with whatever else curl takes.
+    /// Runs curl with this browser's cookies and the given arguments.
     pub fn ask(&self, args: &[&str]) -> Page {
         let mut curl = Command::new("curl");
         curl.args(["-sS", "--max-time", "60", "-D", "-", "-w", "\n%{http_code} %{url_effective}", "-b"]);
@@ -109,7 +108,7 @@ impl Browser {
         Page { code: code.parse().unwrap(), head: head.to_owned(), body: rest.to_owned(), url: url.to_owned() }
     }
 
-    /// A token for the page at `site`, where somebody is signed in.
+    /// Fetches an access token for the user who is signed in at `site`.
     pub fn token(&self, site: &str) -> Result<String, Page> {
         let answer = self.post(site, "/v1/session/token", "");
         match answer.json()["token"].as_str() {

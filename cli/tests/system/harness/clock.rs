@@ -1,10 +1,10 @@
-//! The program with another time of day.
+//! Runs the binary with a fake clock.
 
 use std::process::Command;
 
 use super::hansard;
 
-/// The program under the clock's library, by which it believes that it is eight days ago.
+/// Returns a `hansard` command whose clock is set back eight days by libfaketime.
 pub fn eight_days_ago() -> Command {
     let places = std::fs::read_dir("/usr/lib").unwrap().flatten();
     let mut libraries = places.map(|place| place.path().join("faketime/libfaketimeMT.so.1"));

@@ -13,21 +13,21 @@ use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde::Deserialize;
 use serde_json::Value;
 
-/// What `--ready-file` says.
+/// The contents of the `--ready-file`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Ready {
     pub routers: Vec<Router>,
     pub nodes: Vec<Node>,
     pub tokens: std::collections::BTreeMap<String, String>,
     pub ca: PathBuf,
-    /// With offices: the ids of the demonstration's rooms, by name.
+    /// With `--offices`: the ids of the demo rooms, by name.
     #[serde(default)]
     pub rooms: std::collections::BTreeMap<String, String>,
     #[serde(flatten)]
     pub load_tests: Option<LoadTests>,
 }
 
-/// What it says besides of a cluster that was founded for load tests.
+/// The additional ready file fields of a cluster that was started with `--for-load-tests`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct LoadTests {
     pub trunk_token: String,
@@ -41,7 +41,7 @@ pub struct Router {
     pub site: String,
     pub grpc: String,
     pub ws: String,
-    /// The first release tells none.
+    /// Empty for the first release, which does not report a URL.
     #[serde(default)]
     pub url: String,
     pub metrics: String,
@@ -80,20 +80,21 @@ pub struct Cluster {
     args: Vec<String>,
 }
 
-/// The binary under test.
+/// Returns a command for the binary under test.
 pub fn hansard() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_hansard"));
     command.stdin(Stdio::null()).env_remove("HANSARD_ROUTER").env_remove("HANSARD_TOKEN");
     command
 }
 
-/// The cluster that tests share which only talk: 3 nodes, 2 routers. It ends with the test process.
+/// Returns the cluster of 3 nodes and 2 routers that is shared by tests that do not disrupt it. The cluster stops when
+/// the test process exits.
 pub fn shared() -> &'static Arc<Cluster> {
     static SHARED: OnceLock<(Arc<Cluster>, Child)> = OnceLock::new();
     &SHARED.get_or_init(|| start_shared(&["--nodes", "3", "--routers", "2"])).0
 }
 
-/// The same for tests that need a cluster that was founded for load tests: 1 node, 1 router.
+/// Like [`shared`], but the cluster has 1 node and 1 router, and is set up for load tests.
 pub fn shared_for_load_tests() -> &'static Arc<Cluster> {
     static SHARED: OnceLock<(Arc<Cluster>, Child)> = OnceLock::new();
     let args = ["--nodes", "1", "--routers", "1", "--for-load-tests", "--no-search", "--no-files"];
@@ -112,13 +113,13 @@ impl Cluster {
         Cluster::start_by(Command::new(env!("CARGO_BIN_EXE_hansard")), args)
     }
 
-    /// The same by a command that ends in the binary under test: with an environment of its own, or by way of another program.
-    /// [`Cluster::restart`] starts it as [`Cluster::start`] does.
+    /// Like [`Cluster::start`], with a custom command that runs the binary, for example with another environment or
+    /// through a wrapper. [`Cluster::restart`] does not reuse the command.
     pub fn start_by(command: Command, args: &[&str]) -> Cluster {
         Cluster::start_in(command, args, |_| {})
     }
 
-    /// The same, in a data directory that somebody prepares.
+    /// Like [`Cluster::start_by`], but calls `prepare` with the path of the data directory first.
     pub fn start_in(command: Command, args: &[&str], prepare: impl FnOnce(&Path)) -> Cluster {
         let dir = tempfile::Builder::new().prefix("hansard-system").tempdir().unwrap();
         prepare(&dir.path().join("data"));
@@ -127,7 +128,8 @@ impl Cluster {
         Cluster { child: Some(child), dir, ready, args }
     }
 
-    /// A process that removes the directory once this one and the cluster have ended: what is static is never dropped.
+    /// Spawns a process that removes the directory after the test process and the cluster have exited. This is needed
+    /// because a static is never dropped.
     fn heir(&self) -> Child {
         let script = r#"cat; while kill -0 "$0"; do sleep 0.1; done; rm -rf "$1""#;
         let pid = self.child.as_ref().unwrap().id().to_string();
@@ -136,12 +138,11 @@ impl Cluster {
         heir.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap()
     }
 
-    /// The data directory.
     pub fn data(&self) -> PathBuf {
         self.dir.path().join("data")
     }
 
-    /// Runs a client command as a person against a router, and expects success.
+    /// Runs a client command as the user `who` against a router, asserts success, and returns stdout.
     pub fn run(&self, who: &str, router: usize, args: &[&str]) -> String {
         let output = self.try_run(who, router, args);
         assert!(
@@ -153,12 +154,12 @@ impl Cluster {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs a client command as a person against a router.
+    /// Runs a client command as the user `who` against a router.
     pub fn try_run(&self, who: &str, router: usize, args: &[&str]) -> Output {
         self.command(who, router, args).output().unwrap()
     }
 
-    /// A client command as a person against a router.
+    /// Builds a client command for the user `who` against a router.
     pub fn command(&self, who: &str, router: usize, args: &[&str]) -> Command {
         let mut command = hansard();
         command
@@ -168,7 +169,7 @@ impl Cluster {
         command
     }
 
-    /// A token for a subject, issued now if the cluster did not make one.
+    /// Returns the subject's token from the ready file, or issues one.
     pub fn token(&self, subject: &str) -> String {
         match self.ready.tokens.get(subject) {
             Some(token) => token.clone(),
@@ -176,19 +177,19 @@ impl Cluster {
         }
     }
 
-    /// `hansard token issue` with the cluster's own key.
+    /// Runs `hansard token issue` with the cluster's signing key.
     pub fn issue(&self, args: &[&str]) -> String {
         let output = hansard().args(["token", "issue", "--data"]).arg(self.data()).args(args).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
-    /// A token of the cluster's own key, from an issuer whose clock is so many seconds ahead.
+    /// Issues a token as if the issuer's clock were `seconds` ahead.
     pub fn issue_ahead(&self, subject: &str, seconds: u64) -> String {
         self.issue_changed(subject, |claims| claims["iat"] = (claims["iat"].as_u64().unwrap() + seconds).into())
     }
 
-    /// A token of the cluster's own key, with other claims than `hansard token issue` writes.
+    /// Issues a token, lets `change` edit its claims, and signs it again with the cluster's signing key.
     pub fn issue_changed(&self, subject: &str, change: impl FnOnce(&mut Value)) -> String {
         let token = self.issue(&["--subject", subject]);
         let part = |at: usize| -> Value {
@@ -203,7 +204,7 @@ impl Cluster {
         jsonwebtoken::encode(&Header { kid, ..Header::new(Algorithm::EdDSA) }, &claims, &key).unwrap()
     }
 
-    /// Kills one process at once.
+    /// Kills one process with SIGKILL.
     pub fn kill(&self, pid: u32) {
         signal(pid, "KILL");
     }
@@ -213,7 +214,7 @@ impl Cluster {
         signal(pid, name);
     }
 
-    /// `hansard dev restart NAME`.
+    /// Runs `hansard dev restart NAME`.
     pub fn restart_child(&self, name: &str) {
         let output = hansard().args(["dev", "restart", name, "--data"]).arg(self.data()).output().unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
@@ -225,7 +226,7 @@ impl Cluster {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     }
 
-    /// Stops the whole cluster in order and starts it again on the same data.
+    /// Stops the whole cluster gracefully, and starts it again with the same data.
     pub fn restart(&mut self) {
         self.stop();
         let (child, ready) = launch(Command::new(env!("CARGO_BIN_EXE_hansard")), self.dir.path(), &self.args);
@@ -233,7 +234,7 @@ impl Cluster {
         self.ready = ready;
     }
 
-    /// The same with other arguments, which hold from now on.
+    /// Like [`Cluster::restart`], with new arguments that also apply to later restarts.
     pub fn restart_with(&mut self, args: &[&str]) {
         self.args = args.iter().map(|a| (*a).to_owned()).collect();
         self.restart();
@@ -261,7 +262,7 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         if let Some(mut child) = self.child.take() {
-            // Closing its standard input ends it even when this process is killed; this is the tidy way.
+            // Stop the cluster gracefully. If the test process is killed instead, the closed stdin stops the cluster.
             drop(child.stdin.take());
             signal(child.id(), "TERM");
             let _ = child.wait();
@@ -304,7 +305,7 @@ fn launch(mut command: Command, dir: &Path, args: &[String]) -> (Child, Ready) {
     }
 }
 
-/// The last lines of every log in a directory.
+/// Returns the last lines of every log in a directory.
 fn tails(dir: &Path) -> String {
     let mut all = String::new();
     for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {

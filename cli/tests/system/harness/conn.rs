@@ -1,4 +1,4 @@
-//! One session over gRPC, or over WebSocket in JSON: the same frames.
+//! A connection that carries the same frames over gRPC, or over WebSocket as JSON or protobuf.
 
 use futures_util::{SinkExt, StreamExt};
 use hansard_proto::{
@@ -10,7 +10,7 @@ use tokio_tungstenite::tungstenite::{Message, client::IntoClientRequest};
 
 use super::{PATIENCE, cluster::Router};
 
-/// Which protocol carries a session.
+/// The transport of a session.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Over {
     Grpc,
@@ -18,21 +18,21 @@ pub enum Over {
     WebSocketProto,
 }
 
-/// What goes up: a frame, or raw bytes that are none.
+/// A message to the router: a valid frame, or raw text or bytes.
 pub enum Raw {
     Frame(ConnectRequest),
     Text(String),
     Binary(Vec<u8>),
 }
 
-/// A connection that has not said hello yet, or a session.
+/// A connection to a router, before or after the hello.
 pub struct Conn {
     up: mpsc::Sender<Raw>,
     down: mpsc::Receiver<Result<ConnectResponse, String>>,
 }
 
 impl Conn {
-    /// Connects without saying hello.
+    /// Connects without sending a hello.
     pub async fn open(over: Over, router: &Router) -> Conn {
         match over {
             Over::Grpc => grpc(&router.grpc).await,
@@ -41,17 +41,16 @@ impl Conn {
         }
     }
 
-    /// Sends a frame.
     pub async fn send(&self, frame: Up) {
         let _ = self.up.send(Raw::Frame(ConnectRequest { frame: Some(frame) })).await;
     }
 
-    /// Sends what is not a frame (WebSocket only).
+    /// Sends raw text or bytes (WebSocket only).
     pub async fn send_raw(&self, raw: Raw) {
         let _ = self.up.send(raw).await;
     }
 
-    /// The next frame; an `Err` says how the connection ended.
+    /// Returns the next frame, or an error that describes how the connection ended.
     pub async fn recv(&mut self) -> Result<Down, String> {
         let got = tokio::time::timeout(PATIENCE, self.down.recv()).await.expect("no frame within a minute");
         match got {
@@ -61,13 +60,13 @@ impl Conn {
         }
     }
 
-    /// A frame, if one comes within `within`. The end of the connection fails the test.
+    /// Returns the next frame if it arrives within `within`. Panics if the connection ends.
     pub async fn poll(&mut self, within: std::time::Duration) -> Option<Down> {
         let got = tokio::time::timeout(within, self.down.recv()).await.ok()?;
-        got.expect("the session stands").expect("the session stands").frame
+        got.expect("the session is open").expect("the session is open").frame
     }
 
-    /// Waits until the connection has ended, and says how; frames on the way are dropped.
+    /// Discards frames until the connection ends, and returns a description of how it ended.
     pub async fn ended(&mut self) -> String {
         loop {
             if let Err(why) = self.recv().await {
@@ -77,7 +76,7 @@ impl Conn {
     }
 }
 
-/// Code, reason and message of a status.
+/// Formats the code, reason and message of a status.
 fn said(status: &tonic::Status) -> String {
     let reason = hansard_proto::status::reason_of(&hansard_proto::status::from_tonic(status)).unwrap_or_default();
     format!("{:?} {reason}: {}", status.code(), status.message())

@@ -1,4 +1,4 @@
-//! A company's directory as Windows has it: Samba's domain controller, with a folder, a network and a port of its own.
+//! An Active Directory for tests: a Samba domain controller with its own folder, network and port.
 
 use std::{
     io::{Read, Write, copy},
@@ -12,23 +12,24 @@ use std::{
 
 use super::PATIENCE;
 
-/// A running one, with the people and groups of `tests/ldap/domain.py`. It ends when this is dropped.
+/// A running domain controller with the users and groups of `tests/ldap/domain.py`. It is killed on drop.
 pub struct Domain {
     child: Child,
     _dir: tempfile::TempDir,
-    /// Without encryption.
+    /// The unencrypted LDAP URL.
     pub url: String,
 }
 
 impl Domain {
-    /// Below what everything is.
+    /// The base DN.
     pub const BASE: &str = "DC=example,DC=com";
 
-    /// Makes and starts it. `None`: this machine lets root alone have a network of its own.
+    /// Provisions the domain and starts its controller. Returns `None` if only root may create a network namespace on
+    /// this machine.
     pub fn start() -> Option<Domain> {
         let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/ldap");
         let tools = Command::new(tests.join("../../../scripts/tools.sh")).arg("samba").output().unwrap();
-        assert!(tools.status.success(), "Samba can't be had: {}", String::from_utf8_lossy(&tools.stderr));
+        assert!(tools.status.success(), "cannot install Samba: {}", String::from_utf8_lossy(&tools.stderr));
         let place = String::from_utf8(tools.stdout).unwrap();
         let samba = |program: &str| {
             let mut command = Command::new(tests.join("samba.sh"));
@@ -38,13 +39,13 @@ impl Domain {
         if !samba("true").output().unwrap().status.success() {
             assert!(
                 !rustix::process::geteuid().is_root(),
-                "root can't unshare --mount --net, or lay one folder over another"
+                "root can't unshare --mount --net, or mount an overlay"
             );
             return None;
         }
         let dir = tempfile::tempdir().unwrap();
         let made = samba("/usr/bin/python3").arg(tests.join("domain.py")).arg(dir.path()).output().unwrap();
-        assert!(made.status.success(), "there is no domain: {}", String::from_utf8_lossy(&made.stderr));
+        assert!(made.status.success(), "cannot provision the domain: {}", String::from_utf8_lossy(&made.stderr));
         let mut controller = samba("samba");
         controller.args(["--interactive", "--model=single", "--configfile"]).arg(dir.path().join("etc/smb.conf"));
         let child = controller.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
@@ -56,7 +57,7 @@ impl Domain {
         Some(Domain { child, _dir: dir, url: lend(socket) })
     }
 
-    /// Whether somebody comes in by a password, as at a computer of the company.
+    /// Returns whether the domain accepts a user's password, as it would at a workstation.
     pub fn takes(&self, name: &str, password: &str) -> bool {
         // RFC 4511, 4.2: a simple bind, all of whose lengths fit one byte.
         let part = |tag: u8, body: &[u8]| [&[tag, u8::try_from(body.len()).unwrap()], body].concat();
@@ -78,7 +79,7 @@ impl Drop for Domain {
     }
 }
 
-/// Serves at a port what is served at a socket; the port's address, for LDAP.
+/// Forwards a free TCP port to a Unix socket, and returns the port's LDAP URL.
 fn lend(socket: PathBuf) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("ldap://{}", listener.local_addr().unwrap());

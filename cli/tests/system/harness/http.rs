@@ -1,4 +1,4 @@
-//! Probes and metrics of a process, over the plain HTTP that they are served by.
+//! Reads a process's health probes and metrics over plain HTTP.
 
 use std::{
     io::{Read, Write},
@@ -6,7 +6,8 @@ use std::{
     time::Duration,
 };
 
-/// What is answered to a GET of `path` at a `metrics` URL of the ready file, head and body; `None` if nobody answers.
+/// Sends a GET for `path` to the host of `url`, and returns the response's head and body. Returns `None` if the request
+/// fails.
 pub fn get(url: &str, path: &str) -> Option<String> {
     let address = url.trim_start_matches("http://").split('/').next()?;
     let mut stream = TcpStream::connect(address).ok()?;
@@ -17,12 +18,12 @@ pub fn get(url: &str, path: &str) -> Option<String> {
     Some(answer)
 }
 
-/// Whether a process says that it is ready: caught up, not draining.
+/// Returns whether a process reports that it is ready, which means caught up and not draining.
 pub fn ready(url: &str) -> bool {
     get(url, "/readyz").is_some_and(|answer| answer.starts_with("HTTP/1.1 200"))
 }
 
-/// The sum of a metric's samples; `name` may have labels: those are then the whole of a sample's.
+/// Returns the sum of a metric's samples. If `name` includes labels, they must be the sample's complete label set.
 pub fn metric(url: &str, name: &str) -> u64 {
     let text = get(url, "/metrics").expect("metrics");
     let starts = |rest: &str| rest.starts_with(' ') || rest.starts_with('{');

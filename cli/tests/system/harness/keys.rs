@@ -1,4 +1,4 @@
-//! Keys that sign tokens, servers of their public halves, and authorities of those servers' certificates.
+//! Token signing keys, a server for their public keys (JWKS), and a certificate authority for that server.
 
 use std::{
     path::{Path, PathBuf},
@@ -34,7 +34,7 @@ pub struct Signer {
 }
 
 impl Signer {
-    /// A fresh one, kept in a file of this name.
+    /// Generates a key, and stores it in the file `name`.
     pub fn new(dir: &Path, name: &str) -> Signer {
         let pair = KeyPair::generate_for(&PKCS_ED25519).unwrap();
         let file = dir.join(name);
@@ -42,7 +42,7 @@ impl Signer {
         Signer { file, public: pair.der_bytes().to_vec() }
     }
 
-    /// A token of this subject.
+    /// Issues a token for `subject`.
     pub fn token(&self, subject: &str) -> String {
         let output =
             hansard().args(["token", "issue", "--subject", subject, "--key"]).arg(&self.file).output().unwrap();
@@ -50,7 +50,7 @@ impl Signer {
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
-    /// The public half, under the id that the tokens name.
+    /// Returns the public key as a JWK, with the key id that the tokens use.
     fn jwk(&self) -> Value {
         let token = self.token("anybody");
         let header = BASE64URL_NOPAD.decode(token.split('.').next().unwrap().as_bytes()).unwrap();
@@ -59,23 +59,22 @@ impl Signer {
     }
 }
 
-/// An authority.
+/// A self-signed certificate authority.
 pub struct Authority(CertifiedIssuer<'static, KeyPair>);
 
 impl Authority {
-    /// A fresh one.
     pub fn new() -> Authority {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         Authority(CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap())
     }
 
-    /// Its own certificate, PEM.
+    /// Returns the authority's certificate as PEM.
     pub fn pem(&self) -> String {
         self.0.pem()
     }
 
-    /// A certificate for this machine and its key, PEM.
+    /// Issues a certificate for localhost, and returns the certificate and its key as PEM.
     pub fn certify(&self) -> (String, String) {
         let key = KeyPair::generate().unwrap();
         let params = CertificateParams::new(vec!["localhost".to_owned(), "127.0.0.1".to_owned()]).unwrap();
@@ -96,7 +95,7 @@ impl Authority {
     }
 }
 
-/// What a key server answers.
+/// The response of a [`KeyServer`].
 #[derive(Clone)]
 pub enum Answer {
     Ok(String),
@@ -105,13 +104,13 @@ pub enum Answer {
 }
 
 impl Answer {
-    /// A set of keys.
+    /// A key set with the public keys of `signers`.
     pub fn keys(signers: &[&Signer]) -> Answer {
         Answer::Ok(json!({ "keys": signers.iter().map(|signer| signer.jwk()).collect::<Vec<_>>() }).to_string())
     }
 }
 
-/// Serves keys over HTTP, or over HTTPS with a certificate of an authority.
+/// Serves keys over HTTP, or over HTTPS with a certificate from an [`Authority`].
 pub struct KeyServer {
     pub url: String,
     answer: Arc<Mutex<Answer>>,
@@ -120,11 +119,11 @@ pub struct KeyServer {
 }
 
 impl KeyServer {
-    /// Starts on `address`; port 0 takes a free one.
+    /// Listens on `address`. Port 0 selects a free port.
     pub async fn start(address: &str, authority: Option<&Authority>, answer: Answer) -> KeyServer {
         let listener = TcpListener::bind(address).await.unwrap();
         let scheme = if authority.is_some() { "https" } else { "http" };
-        // Nodes remember keys by their URL, and another test's server may have had this port.
+        // The path is unique because nodes cache keys by URL, and another test's server may have used this port.
         let url = format!("{scheme}://{}/keys/{}", listener.local_addr().unwrap(), request_id());
         let (answer, asked) = (Arc::new(Mutex::new(answer)), Arc::new(AtomicUsize::new(0)));
         let serving =
@@ -132,12 +131,12 @@ impl KeyServer {
         KeyServer { url, answer, asked, serving }
     }
 
-    /// Answers this from now on.
+    /// Sets the response to all later requests.
     pub fn answers(&self, answer: Answer) {
         *self.answer.lock().unwrap() = answer;
     }
 
-    /// How often it was asked.
+    /// Returns the number of requests received.
     pub fn asked(&self) -> usize {
         self.asked.load(Ordering::SeqCst)
     }
@@ -157,7 +156,7 @@ async fn accept(listener: TcpListener, tls: Option<TlsAcceptor>, answer: Arc<Mut
             match tls {
                 None => serve(stream, &answer, &asked).await,
                 Some(tls) => {
-                    // A client that does not trust the certificate ends the handshake.
+                    // A client that does not trust the certificate aborts the handshake.
                     if let Ok(stream) = tls.accept(stream).await {
                         serve(stream, &answer, &asked).await;
                     }
@@ -167,7 +166,7 @@ async fn accept(listener: TcpListener, tls: Option<TlsAcceptor>, answer: Arc<Mut
     }
 }
 
-/// Answers one request, as far as the client listens.
+/// Serves one request, and ignores a client that disconnects.
 async fn serve(mut stream: impl AsyncRead + AsyncWrite + Unpin, answer: &Mutex<Answer>, asked: &AtomicUsize) {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {

@@ -1,4 +1,4 @@
-//! A cluster of processes, people, and connections over either protocol.
+//! The test harness: a cluster of real processes, user sessions over each protocol, and external servers.
 
 mod browser;
 mod clock;
@@ -32,20 +32,20 @@ pub use tls_router::TlsRouter;
 
 use std::time::Duration;
 
-/// How long any single answer may take before a test gives up: far beyond what the product promises, so that only a lost
-/// answer, never a slow machine, fails a test.
+/// How long a test waits for any single response. This is far longer than the product promises, so that a lost response
+/// fails a test but a slow machine does not.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Waits for what must come.
+/// Polls until `done` returns true. Panics after [`TEST_TIMEOUT`].
 pub async fn eventually(what: &str, mut done: impl FnMut() -> bool) {
     let deadline = std::time::Instant::now() + PATIENCE;
     while !done() {
-        assert!(std::time::Instant::now() < deadline, "it has not come to pass that {what}");
+        assert!(std::time::Instant::now() < deadline, "timed out waiting until {what}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
-/// A request id that nobody has used.
+/// Returns a unique request id.
 pub fn request_id() -> String {
     use std::sync::atomic::{AtomicU64, Ordering};
     static NEXT: AtomicU64 = AtomicU64::new(1);

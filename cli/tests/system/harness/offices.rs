@@ -1,10 +1,10 @@
-//! `hansard dev --offices`, and what is done to its offices.
+//! Starts and controls a `hansard dev --offices` cluster.
 
 use std::process::Output;
 
 use super::{Cluster, hansard};
 
-/// The numbers of the offices' routers.
+/// The index of each office's router.
 pub const BOSTON: usize = 0;
 pub const DENVER: usize = 1;
 pub const BANGALORE: usize = 2;
@@ -27,7 +27,7 @@ impl Cluster {
         hansard().arg("dev").args(args).arg("--data").arg(self.data()).output().unwrap()
     }
 
-    /// The id of a room of the demonstration.
+    /// Returns the id of a demo room.
     pub fn room(&self, name: &str) -> &str {
         &self.ready.rooms[name]
     }

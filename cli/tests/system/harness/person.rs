@@ -1,4 +1,4 @@
-//! A person with a session: what a test says and hears.
+//! A user's session, through which a test sends and receives frames.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -14,7 +14,7 @@ use hansard_proto::{
 
 use super::{Cluster, Conn, Over, request_id};
 
-/// What comes down a follow.
+/// An item that a follow delivers.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "a test holds few of them")]
 pub enum Item {
@@ -22,23 +22,23 @@ pub enum Item {
     Gap(Gap),
 }
 
-/// A session of one person.
+/// One user's session.
 pub struct Person {
     pub conn: Conn,
-    /// The person's id.
+    /// The user's id.
     pub id: String,
-    /// Frames that came while something else was awaited.
+    /// Frames that arrived while the test was waiting for a different frame.
     held: VecDeque<Down>,
     next_call: u64,
 }
 
 impl Person {
-    /// Connects to a router and says hello.
+    /// Connects to a router and sends a hello.
     pub async fn connect(cluster: &Cluster, over: Over, router: usize, subject: &str) -> Person {
         Person::resume(cluster, over, router, subject, &[]).await
     }
 
-    /// Connects with cursors.
+    /// Connects, and resumes each room from its cursor.
     pub async fn resume(
         cluster: &Cluster,
         over: Over,
@@ -52,7 +52,7 @@ impl Person {
         Person::hello(conn, token, cursors).await.expect("a session")
     }
 
-    /// Says hello on an open connection.
+    /// Sends a hello on an open connection. The error describes why the session was refused.
     pub async fn hello(mut conn: Conn, token: String, cursors: &[(&str, u64)]) -> Result<Person, String> {
         let cursors = cursors.iter().map(|(room, seq)| Cursor { room: (*room).to_owned(), after_seq: *seq }).collect();
         conn.send(Up::Hello(Hello { token, cursors, agent: "system-test/1".to_owned() })).await;
@@ -63,7 +63,7 @@ impl Person {
         }
     }
 
-    /// A unary call over the session.
+    /// Makes a unary call over the session.
     pub async fn call<Q, A>(&mut self, method: &str, request: &Q) -> Result<A, Status>
     where
         Q: prost::Message + prost::Name,
@@ -83,7 +83,7 @@ impl Person {
         }
     }
 
-    /// The first frame that `pick` takes, in order of arrival; the others are held for later.
+    /// Waits for the first frame that `pick` accepts, in order of arrival. Other frames are buffered for later.
     async fn until<T>(&mut self, mut pick: impl FnMut(Down) -> Result<T, Down>) -> T {
         for _ in 0..self.held.len() {
             let frame = self.held.pop_front().expect("counted");
@@ -95,7 +95,7 @@ impl Person {
             }
         }
         loop {
-            let frame = self.conn.recv().await.expect("the session stands");
+            let frame = self.conn.recv().await.expect("the session is open");
             match pick(frame) {
                 Ok(got) => return got,
                 Err(other) => self.held.push_back(other),
@@ -138,7 +138,7 @@ impl Person {
         response.person.expect("a person").id
     }
 
-    /// Sends with a given request id; the ack or the refusal.
+    /// Sends a message with the given request id, and returns the ack or the refusal.
     pub async fn send_with(&mut self, request_id: &str, room: &str, text: &str) -> Result<Ack, Refusal> {
         let (id, room, text) = (request_id.to_owned(), room.to_owned(), text.to_owned());
         let send = Send { request_id: id, room, text, ..Default::default() };
@@ -151,7 +151,7 @@ impl Person {
         .await
     }
 
-    /// Sends, retrying an unknown outcome with the same id.
+    /// Sends a message. Retries with the same id after an unknown outcome, or during a forced failover.
     pub async fn say(&mut self, room: &str, text: &str) -> Ack {
         let id = request_id();
         loop {
@@ -171,7 +171,7 @@ impl Person {
         self.conn.send(Up::Follow(Follow { room: room.to_owned(), after_seq, from_now: false })).await;
     }
 
-    /// The next event or gap of a room.
+    /// Waits for the next event or gap of a room.
     pub async fn next_item(&mut self, room: &str) -> Item {
         self.until(|frame| match frame {
             Down::Event(event) if event.room == room => Ok(Item::Event(event)),
@@ -181,7 +181,7 @@ impl Person {
         .await
     }
 
-    /// The next event of a room; a gap fails the test.
+    /// Waits for the next event of a room. Panics on a gap.
     pub async fn next_event(&mut self, room: &str) -> Event {
         match self.next_item(room).await {
             Item::Event(event) => event,
@@ -189,7 +189,7 @@ impl Person {
         }
     }
 
-    /// The events of a room with the seqs `from..=to`, which must come in order, each once, without a gap.
+    /// Receives a room's events with the seqs `from..=to`. Panics unless each arrives once, in order, without a gap.
     pub async fn events(&mut self, room: &str, from: u64, to: u64) -> Vec<Event> {
         let mut got = Vec::new();
         for seq in from..=to {
@@ -200,7 +200,7 @@ impl Person {
         got
     }
 
-    /// How a follow of a room was refused, or ended.
+    /// Waits until a room's follow is refused or ends, and returns the status.
     pub async fn unfollowed(&mut self, room: &str) -> Option<Status> {
         self.until(|frame| match frame {
             Down::Unfollowed(end) if end.room == room => Ok(end.status),
@@ -210,12 +210,13 @@ impl Person {
         .await
     }
 
-    /// A frame that `pick` takes.
+    /// Waits for a frame that `pick` accepts.
     pub async fn frame<T>(&mut self, mut pick: impl FnMut(&Down) -> Option<T>) -> T {
         self.until(|frame| pick(&frame).ok_or(frame)).await
     }
 
-    /// Everything that was heard of a room and not yet taken, after a round trip that proves that nothing older is under way.
+    /// Returns all of a room's items that were received but not yet consumed. A ping round trip first ensures that no
+    /// older frame is still in flight.
     pub async fn heard(&mut self, room: &str) -> Vec<Item> {
         let nonce = self.next_call;
         self.next_call += 1;
@@ -237,7 +238,7 @@ impl Person {
     }
 }
 
-/// The ErrorInfo reason of a status.
+/// Returns the `ErrorInfo` reason of a status.
 pub fn reason(status: &Status) -> String {
     status::reason_of(status).unwrap_or_default().to_owned()
 }

@@ -4,12 +4,12 @@ use std::net::SocketAddr;
 
 use tokio::net::TcpSocket;
 
-/// A port at which nobody listens yet. Until this is dropped the system gives it to nobody who asks for a free one, and a server that
-/// names it can listen there.
+/// A reserved port on which nothing listens yet. Until it is dropped, the system does not hand it out as a free port,
+/// but a server can bind it explicitly.
 pub struct Port(TcpSocket);
 
 impl Port {
-    /// Takes one that is free.
+    /// Reserves a free port.
     pub fn reserve() -> Port {
         let socket = TcpSocket::new_v4().unwrap();
         socket.set_reuseaddr(true).unwrap();
@@ -17,7 +17,6 @@ impl Port {
         Port(socket)
     }
 
-    /// Where it is.
     pub fn address(&self) -> SocketAddr {
         self.0.local_addr().unwrap()
     }

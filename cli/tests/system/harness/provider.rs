@@ -1,4 +1,4 @@
-//! An identity provider: `cli/tests/oidc`.
+//! Runs the OIDC identity providers in `cli/tests/oidc`.
 
 use std::{
     io::{BufRead, BufReader},
@@ -8,34 +8,33 @@ use std::{
 
 use super::Browser;
 
-/// A running one. It ends when this is dropped.
+/// A running identity provider, which is stopped on drop.
 pub struct Provider {
     child: Child,
-    /// Kept open, as it says more.
+    /// Kept open because the provider continues to write to it.
     _said: BufReader<ChildStdout>,
     pub issuer: String,
 }
 
 impl Provider {
-    /// Its application's id.
+    /// The OIDC client id.
     pub const CLIENT: &str = "hansard";
-    /// Its application's secret.
+    /// The OIDC client secret.
     pub const SECRET: &str = "a secret+of/tests";
 
-    /// Starts it.
     pub fn start() -> Provider {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/oidc/provider.sh");
         Provider::run(&mut Command::new(script)).0
     }
 
-    /// Starts the stand-in for a vendor's, as `tests/oidc/vendors.mjs` names them; its application's id and secret.
+    /// Starts a vendor's mock from `tests/oidc/vendors.mjs`, and returns it with its client id and secret.
     pub fn of_vendor(vendor: &str) -> (Provider, [String; 2]) {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/oidc/vendors.mjs");
         let (provider, client) = Provider::run(Command::new("node").arg(script).arg(vendor));
         (provider, client.try_into().expect("an id and a secret"))
     }
 
-    /// Starts a program whose first line is its issuer, and the words that follow.
+    /// Starts a provider whose first line of output begins with its issuer. Also returns the other words of that line.
     fn run(command: &mut Command) -> (Provider, Vec<String>) {
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
         let mut line = String::new();
@@ -46,12 +45,12 @@ impl Provider {
         (Provider { child, _said: said, issuer: words.next().unwrap() }, words.collect())
     }
 
-    /// Who signs in there from now on.
+    /// Sets the user that the provider signs in from now on.
     pub fn person(&self, subject: &str) {
         Browser::new().look(&format!("{}/person?sub={subject}", self.issuer));
     }
 
-    /// A token by which it says that somebody has signed out there. `more`: other claims, JSON.
+    /// Returns a back-channel logout token for `subject`. `more` is a JSON object that overrides claims.
     pub fn logout_token(&self, subject: &str, audience: &str, more: &str) -> String {
         let (issuer, place) = (&self.issuer, format!("sub={subject}&aud={audience}"));
         let page = Browser::new().ask(&[

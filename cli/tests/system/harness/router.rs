@@ -1,4 +1,4 @@
-//! A further router beside those of a cluster, with settings of its own.
+//! An additional router for a cluster, with its own settings.
 
 use std::{
     path::PathBuf,
@@ -11,14 +11,14 @@ use serde_json::Value;
 
 use super::{Cluster, PATIENCE, cluster::Router, hansard, ready};
 
-/// A running `hansard router`. It ends when this is dropped.
+/// A running `hansard router`, which is killed on drop.
 pub struct ExtraRouter {
     child: Child,
     pub router: Router,
 }
 
 impl ExtraRouter {
-    /// The command: the settings of the cluster's first router, on ports of its own, changed by `args`.
+    /// Builds the router's command from the settings of the cluster's first router, free ports, and `args`.
     pub fn command(cluster: &Cluster, args: &[&str]) -> Command {
         let mut command = hansard();
         command.arg("router").arg("--config").arg(cluster.data().join("dev/router1.toml"));
@@ -31,12 +31,12 @@ impl ExtraRouter {
         command
     }
 
-    /// Starts it, and waits until it serves.
+    /// Starts the router, and waits until it is ready.
     pub fn start(cluster: &Cluster, args: &[&str]) -> ExtraRouter {
         ExtraRouter::start_with(cluster, args, &[])
     }
 
-    /// The same with variables of the environment.
+    /// Like [`ExtraRouter::start`], with environment variables.
     pub fn start_with(cluster: &Cluster, args: &[&str], variables: &[(&str, &str)]) -> ExtraRouter {
         static NEXT: AtomicU64 = AtomicU64::new(1);
         let log = cluster.data().join(format!("logs/extra{}.log", NEXT.fetch_add(1, Ordering::Relaxed)));
@@ -77,13 +77,13 @@ impl ExtraRouter {
 
 impl Drop for ExtraRouter {
     fn drop(&mut self) {
-        // Killed, not drained: nobody needs its farewell.
+        // No test needs a graceful drain here.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }
 }
 
-/// The line by which a router says where it serves.
+/// Returns the log line in which a router reports its listen addresses.
 fn addresses(log: &PathBuf) -> Option<Value> {
     let text = std::fs::read_to_string(log).ok()?;
     let line = text.lines().find(|line| line.contains("\"router runs\""))?;

@@ -1,4 +1,4 @@
-//! A company's directory: Debian's slapd, an ordinary process with a folder and a port of its own.
+//! An LDAP directory for tests: Debian's slapd, run as an ordinary process with its own folder and port.
 
 use std::{
     fmt::Write,
@@ -10,31 +10,31 @@ use std::{
 
 use super::{Authority, PATIENCE, Port};
 
-/// A running one. It ends when this is dropped.
+/// A running slapd, which is killed on drop.
 pub struct Slapd {
     child: Child,
     dir: tempfile::TempDir,
-    /// Where its programs were unpacked; empty if the machine has them.
+    /// The folder in which slapd's programs were unpacked, or empty if they are installed on the machine.
     place: PathBuf,
-    /// Without encryption until StartTLS.
+    /// The URL that is unencrypted until StartTLS.
     pub url: String,
-    /// Encrypted from the start.
+    /// The URL that uses TLS from the start.
     pub tls_url: String,
 }
 
 impl Slapd {
-    /// Below what everybody is.
+    /// The base DN.
     pub const BASE: &str = "dc=example,dc=com";
-    /// Who may read all, and is nobody's superior.
+    /// The DN of a read-only service account.
     pub const READER: &str = "cn=reader,dc=example,dc=com";
     const ADMIN: &str = "cn=admin,dc=example,dc=com";
 
-    /// Starts one with `p1` and so on, whose passwords are `secret of p1`, and the groups Support, which has all of them, and Operators, with
-    /// the first.
+    /// Starts slapd with the users `p1`, `p2` and so on, with passwords like `secret of p1`. The group Support has all
+    /// users, and the group Operators has `p1`.
     pub fn start(people: usize) -> Slapd {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/ldap/slapd.sh");
         let said = Command::new(script).stdin(Stdio::null()).output().unwrap();
-        assert!(said.status.success(), "slapd can't be had: {}", String::from_utf8_lossy(&said.stderr));
+        assert!(said.status.success(), "cannot install slapd: {}", String::from_utf8_lossy(&said.stderr));
         let place = PathBuf::from(String::from_utf8(said.stdout).unwrap().trim());
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
@@ -56,7 +56,7 @@ impl Slapd {
         let (url, tls_url) = (format!("ldap://{}", port.address()), format!("ldaps://{}", tls_port.address()));
         let log = std::fs::File::create(path("log")).unwrap();
         let mut slapd = program_of(&place, "slapd");
-        // With a level of its log it stays in the foreground.
+        // A debug level keeps slapd in the foreground.
         slapd.args(["-d", "0", "-h", &format!("{url}/ {tls_url}/"), "-f"]).arg(&conf);
         let child = slapd.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn().unwrap();
         let slapd = Slapd { child, dir, place, url, tls_url };
@@ -72,22 +72,22 @@ impl Slapd {
         slapd
     }
 
-    /// A router's settings for it, by one of its addresses.
+    /// Returns the router flags for connecting to this directory at `url`.
     pub fn settings<'a>(&'a self, url: &'a str, ca: &'a str) -> Vec<&'a str> {
         vec!["--ldap-urls", url, "--ldap-ca", ca, "--ldap-base", Slapd::BASE, "--ldap-user", Slapd::READER]
     }
 
-    /// The authority of its certificate.
+    /// Returns the path of the CA certificate.
     pub fn ca(&self) -> String {
         self.path("ca.pem").to_str().unwrap().to_owned()
     }
 
-    /// Changes entries, as LDIF says.
+    /// Applies an LDIF modification.
     pub fn change(&self, ldif: &str) {
         assert!(self.ask("ldapmodify", &[], ldif), "{ldif}");
     }
 
-    /// People are no more.
+    /// Deletes users.
     pub fn delete(&self, people: &[String]) {
         let entries: Vec<String> = people.iter().map(|name| dn(name)).collect();
         assert!(self.ask("ldapdelete", &entries.iter().map(String::as_str).collect::<Vec<_>>(), ""));
@@ -113,12 +113,12 @@ impl Drop for Slapd {
     }
 }
 
-/// The name of somebody's entry.
+/// Returns the DN of a user.
 pub fn dn(name: &str) -> String {
     format!("uid={name},ou=people,{}", Slapd::BASE)
 }
 
-/// Somebody's entry, as LDIF.
+/// Returns a user's entry as LDIF.
 fn person(name: &str) -> String {
     let (dn, number) = (dn(name), name.trim_start_matches('p'));
     format!(
@@ -162,7 +162,7 @@ fn config(place: &Path, dir: &Path) -> String {
     )
 }
 
-/// One of its programs, with the libraries that came with it.
+/// Returns a command for one of slapd's programs, with the libraries that were unpacked with it.
 fn program_of(place: &Path, name: &str) -> Command {
     let folder = if name.starts_with("slap") { "usr/sbin" } else { "usr/bin" };
     if place.as_os_str().is_empty() {

@@ -1,10 +1,10 @@
-//! A further router whose clients come over TLS.
+//! An additional router whose clients connect over TLS.
 
 use std::path::PathBuf;
 
 use super::{Authority, Cluster, ExtraRouter};
 
-/// A running router with a certificate, and the authority behind it.
+/// A running TLS router, and the authority that issued its certificate.
 pub struct TlsRouter {
     pub extra: ExtraRouter,
     pub authority: Authority,
@@ -12,7 +12,7 @@ pub struct TlsRouter {
 }
 
 impl TlsRouter {
-    /// Starts it with a certificate of an authority of its own, and waits until it serves.
+    /// Starts the router with a certificate from a new authority, and waits until it is ready.
     pub fn start(cluster: &Cluster) -> TlsRouter {
         let (authority, dir) = (Authority::new(), tempfile::tempdir().unwrap());
         let path = |name: &str| dir.path().join(name).to_str().unwrap().to_owned();
@@ -25,7 +25,7 @@ impl TlsRouter {
         TlsRouter { extra, authority, dir }
     }
 
-    /// The file of the authority's own certificate, PEM.
+    /// Returns the path of the authority's PEM certificate.
     pub fn ca(&self) -> PathBuf {
         self.dir.path().join("ca.pem")
     }
