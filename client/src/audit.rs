@@ -1,7 +1,7 @@
 //! Calls for records officers, auditors and reviewers. Request ids are filled in automatically.
 
 use hansard_proto::v1::{
-    self as whole, AskScopeResponse, AuditAcknowledgementsRequest, AuditAcknowledgementsResponse,
+    self as full, AskScopeResponse, AuditAcknowledgementsRequest, AuditAcknowledgementsResponse,
     CollectMessagesRequest, CollectMessagesResponse, DecideReviewRequest, DecideReviewResponse, EndScopeRequest,
     EndScopeResponse, EraseMessagesRequest, EraseMessagesResponse, ErasePersonRequest, ErasePersonResponse,
     ExportMessagesRequest, ExportMessagesResponse, LiftHoldRequest, LiftHoldResponse, ListAcceptancesRequest,
@@ -93,7 +93,7 @@ impl Client {
         reviews_alone: bool,
     ) -> Result<AskScopeResponse, ClientError> {
         let AskScopeRequest { case, auditor, extent, ends, .. } = request;
-        let request = whole::AskScopeRequest {
+        let request = full::AskScopeRequest {
             request_id: self.request_id().to_string(),
             case,
             auditor,

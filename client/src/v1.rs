@@ -4,7 +4,7 @@
 //! since the first release is therefore redefined here with only its original fields. The SDK's own methods use the new
 //! fields.
 
-use hansard_proto::v1 as whole;
+use hansard_proto::v1 as full;
 pub use hansard_proto::v1::*;
 use prost::{Message, Name};
 
@@ -141,15 +141,15 @@ pub struct AskScopeRequest {
 macro_rules! impl_proto_name {
     ($($request:ident)*) => {
         $(impl Name for $request {
-            const PACKAGE: &'static str = whole::$request::PACKAGE;
-            const NAME: &'static str = whole::$request::NAME;
+            const PACKAGE: &'static str = full::$request::PACKAGE;
+            const NAME: &'static str = full::$request::NAME;
 
             fn full_name() -> String {
-                whole::$request::full_name()
+                full::$request::full_name()
             }
 
             fn type_url() -> String {
-                whole::$request::type_url()
+                full::$request::type_url()
             }
         })*
     };
@@ -168,12 +168,12 @@ mod tests {
     fn original_request_structs_decode_as_current_messages() {
         let (request_id, room, text) = ("1".to_owned(), "2".to_owned(), "hello".to_owned());
         let send = SendMessageRequest { request_id: request_id.clone(), room: room.clone(), text: text.clone() };
-        let read = whole::SendMessageRequest::decode(&*send.encode_to_vec()).unwrap();
-        let grown = whole::SendMessageRequest::default();
-        assert_eq!(read, whole::SendMessageRequest { request_id, room, text, ..grown });
+        let read = full::SendMessageRequest::decode(&*send.encode_to_vec()).unwrap();
+        let grown = full::SendMessageRequest::default();
+        assert_eq!(read, full::SendMessageRequest { request_id, room, text, ..grown });
         assert_eq!(SendMessageRequest::full_name(), "hansard.v1.SendMessageRequest");
         let edit = EditMessageRequest { request_id: read.request_id, room: read.room, target_seq: 3, text: read.text };
-        let read = whole::EditMessageRequest::decode(&*edit.encode_to_vec()).unwrap();
+        let read = full::EditMessageRequest::decode(&*edit.encode_to_vec()).unwrap();
         assert_eq!((read.target_seq, read.text, read.mentions.len()), (3, edit.text, 0));
     }
 }

@@ -1,4 +1,4 @@
-//! What no router is needed for. `cli/tests/system/trunks.rs` has the rest.
+//! Tests that need no router. The others are in `cli/tests/system/trunks.rs`.
 
 use std::{
     net::IpAddr,
@@ -26,7 +26,7 @@ fn frame(frame: connect_response::Frame) -> Frame {
 }
 
 #[test]
-fn events_and_acks_are_read_in_place_whatever_else_they_have() {
+fn view_reads_events_and_acks_and_skips_other_fields() {
     let (room, time) = ("0a".repeat(16), Some(Timestamp { seconds: 5, nanos: 6_000 }));
     let (kind, sender, text) = ("message", "me", "Grüße");
     let event = frame(connect_response::Frame::Event(v1::Event {
@@ -53,7 +53,7 @@ fn events_and_acks_are_read_in_place_whatever_else_they_have() {
     assert_eq!(frame(pong.clone()).decode().unwrap(), Some(pong));
 }
 
-/// The messages that wait.
+/// Takes the messages that are queued for writing.
 fn written(trunk: &mut TrunkState) -> Vec<Bytes> {
     let next = || match trunk.poll_message(&Context::from_waker(Waker::noop())) {
         Poll::Ready(message) => Some(message),
@@ -67,7 +67,7 @@ fn inputs(trunk: &mut TrunkState) -> Vec<(u32, Input)> {
     inputs.map(|input| (input.session, input.input.unwrap())).collect()
 }
 
-/// Lets the router say the same so many times, and returns how many events that made.
+/// Simulates receiving `output` from the router `times` times. Returns the number of resulting events.
 fn receive(trunk: &mut TrunkState, session: u32, output: Output, times: usize) -> Option<usize> {
     let outputs = vec![TrunkOutput { session, output: Some(output) }; times];
     let mut batch = vec![];
@@ -75,7 +75,7 @@ fn receive(trunk: &mut TrunkState, session: u32, output: Output, times: usize) -
 }
 
 #[test]
-fn credit_goes_back_in_steps_and_not_while_paused() {
+fn credit_is_returned_in_steps_unless_paused() {
     let (mut trunk, frame) = (TrunkState::default(), || Output::Frame("x".into()));
     trunk.open(0, vec![1]).unwrap();
     assert_eq!(receive(&mut trunk, 0, frame(), 130), Some(130));
@@ -89,7 +89,7 @@ fn credit_goes_back_in_steps_and_not_while_paused() {
 }
 
 #[test]
-fn a_number_is_free_once_its_end_is_read() {
+fn session_number_is_reusable_after_closed_event() {
     let mut trunk = TrunkState::default();
     assert_eq!(trunk.send(3, vec![1]), Err(WireError::NotOpen));
     trunk.open(3, vec![1]).unwrap();
@@ -102,7 +102,7 @@ fn a_number_is_free_once_its_end_is_read() {
 }
 
 #[test]
-fn what_waits_on_a_trunk_is_batched_and_bounded() {
+fn trunk_send_queue_is_batched_and_bounded() {
     let mut trunk = TrunkState::default();
     let opened = (0..).take_while(|&number| trunk.open(number, vec![0; 400]).is_ok()).count();
     assert!((10_000..11_000).contains(&opened), "{opened}");
@@ -125,7 +125,7 @@ fn agree(
 }
 
 #[tokio::test]
-async fn sockets_answer_pings_leave_without_a_word_and_resume_tls() {
+async fn socket_resumes_tls_after_abort() {
     let certified = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let key = PrivatePkcs8KeyDer::from(certified.signing_key.serialize_der());
     let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
@@ -152,7 +152,7 @@ async fn sockets_answer_pings_leave_without_a_word_and_resume_tls() {
         socket.send(SocketMessage::Ping(Bytes::new())).await.unwrap();
         assert!(socket.next().await.unwrap().unwrap().is_pong());
 
-        // This runtime has one thread, so nothing is written meanwhile.
+        // The runtime is single-threaded, so the queue is not drained during this loop.
         let sent = (0..).take_while(|&id| sessions.send_text(number, id, "room", "text").is_ok()).count();
         assert_eq!((sent, sessions.send_text(number, 0, "room", "text")), (256, Err(WireError::Full)));
         sessions.abort();
@@ -166,7 +166,7 @@ async fn sockets_answer_pings_leave_without_a_word_and_resume_tls() {
 }
 
 #[tokio::test]
-async fn bad_addresses_and_keys_are_told() {
+async fn invalid_addresses_and_keys_give_helpful_errors() {
     for address in ["", "127.0.0.1:1", "http://127.0.0.1:1"] {
         let error = Sockets::new(None, vec![]).connect(address).await.err().unwrap();
         assert!(error.to_string().contains("ws://host:port"), "{error}");

@@ -1,5 +1,5 @@
-//! TLS for sockets. Each session keeps its own tickets, as a device does: its first handshake is a full one, and later
-//! ones resume, however many come at once.
+//! TLS for sockets. Like a real device, each session keeps its own tickets: its first handshake is a full one and later
+//! ones resume, however many run concurrently.
 
 use std::{
     collections::HashMap,
@@ -16,9 +16,11 @@ use rustls::{
 use super::lock;
 use crate::ClientError;
 
-/// For how many numbers tickets are kept, at about 2 KB each: more than a process has sockets.
+/// The maximum number of sessions whose tickets are kept, at about 2 KB each. It exceeds the number of sockets that a
+/// process can have.
 const MAX_NUMBERS: usize = 1 << 17;
-/// The size of a session's store. rustls counts eight tickets for a host, and keeps one host fewer than that makes.
+/// The capacity of a session's ticket store. rustls allots eight tickets per host, and keeps one host fewer than would
+/// fit.
 const TICKETS: usize = 32;
 
 pub(super) struct Tickets {
@@ -27,7 +29,7 @@ pub(super) struct Tickets {
 }
 
 impl Tickets {
-    /// Trusts the authorities in `ca_pem`, or else those that the machine trusts.
+    /// Trusts the certificate authorities in `ca_pem`, or the system's if it is `None`.
     pub(super) fn new(ca_pem: Option<&[u8]>) -> Result<Self, ClientError> {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(match ca_pem {
@@ -46,7 +48,7 @@ impl Tickets {
         Ok(Self { template, configs: Mutex::default() })
     }
 
-    /// The configuration that holds this session's tickets.
+    /// Returns the TLS configuration that holds this session's tickets.
     pub(super) fn config(&self, number: u32) -> Arc<ClientConfig> {
         let mut configs = lock(&self.configs);
         if let Some(config) = configs.get(&number) {

@@ -26,19 +26,20 @@ use crate::{
     dial::{self, DialError},
 };
 
-/// The trunk's path.
+/// The gRPC path that opens a trunk.
 const OPEN: PathAndQuery = PathAndQuery::from_static("/hansard.v1.TrunkService/OpenTrunk");
 /// How long the router may take to admit the trunk.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(30);
-/// What the router may send ahead of what is read, bytes: enough for a gigabit over 100 ms.
+/// The HTTP/2 flow control window in bytes, which is enough for 1 Gbit/s at a round-trip time of 100 ms.
 const WINDOW_BYTES: u32 = 16 << 20;
-/// The largest message that is read, bytes: far more than a batch with the largest reply.
+/// The maximum size of an incoming message in bytes, far more than a batch that contains the largest reply.
 const MAX_MESSAGE_BYTES: usize = 32 << 20;
-/// How often HTTP/2 pings for all sessions, and how long a busy router may take to answer.
+/// The interval and timeout of HTTP/2 keep-alive pings, which cover all sessions of the trunk.
 const PING_INTERVAL: Duration = Duration::from_secs(20);
 const PING_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Opens trunks: streams that carry many sessions each. Only a cluster that was founded for load tests serves them.
+/// Opens trunks, which are streams that each carry many sessions. Only a cluster that was bootstrapped for load tests
+/// accepts them.
 #[derive(Clone)]
 pub struct Trunk {
     credential: String,
@@ -51,7 +52,7 @@ impl Trunk {
         Self { credential: credential.into(), ca_pem }
     }
 
-    /// Opens a trunk, on a connection of its own, to the router at `http://host:port` or `https://host:port`.
+    /// Opens a trunk on a new connection to the router at `http://host:port` or `https://host:port`.
     pub async fn connect(&self, address: &str) -> Result<(Sessions, Events), ClientError> {
         let shared = Arc::new(Shared::default());
         let config = Config { ca_pem: self.ca_pem.clone(), ..Config::new([address], "") };
@@ -121,13 +122,14 @@ impl Carrier for Shared {
 }
 
 impl Drop for Shared {
-    /// The request never ends by itself, so the connection of a trunk that was refused would stay.
+    /// The request stream never ends, so the connection of a refused trunk would otherwise stay open.
     fn drop(&mut self) {
         self.tasks.abort();
     }
 }
 
-/// The few tasks of one connection. To end them is the only way to drop it without HTTP/2's farewell.
+/// The tasks of one connection. Aborting them is the only way to drop the connection without a graceful HTTP/2
+/// shutdown.
 #[derive(Clone, Default)]
 struct Tasks(Arc<Mutex<Vec<AbortHandle>>>);
 

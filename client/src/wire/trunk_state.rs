@@ -1,4 +1,4 @@
-//! What the client's side of a trunk remembers, without IO: the sessions' credit, and what waits to be written.
+//! The client's state for a trunk, without IO: each session's flow control credit, and the send queue.
 
 use std::{
     collections::{HashMap, VecDeque, hash_map::Entry},
@@ -13,16 +13,19 @@ use super::{
     frame::{Value, take_field},
 };
 
-/// A message takes no further input once it has so many bytes. With the largest frame it stays below the router's 1 MiB.
+/// A message accepts no more inputs once it reaches this size. Even with the largest frame, it then stays below the
+/// router's limit of 1 MiB.
 const MESSAGE_BYTES: usize = 64 << 10;
-/// How many bytes may wait before frames are refused. Credit and closes never are: each session can add only a few.
+/// The number of queued bytes at which frames are refused. Credit and closes are always queued, because each session
+/// can add only a few.
 const WAITING_BYTES: usize = 4 << 20;
-/// After how many frames credit is given back: a quarter of what a session begins with, so that it seldom runs out.
+/// The number of frames after which credit is returned. It is a quarter of a session's initial credit, so that credit
+/// rarely runs out.
 const CREDIT_STEP: u32 = 64;
 
 #[derive(Default)]
 struct Session {
-    /// Frames that were handed out, and whose credit has not been given back.
+    /// The number of delivered frames whose credit has not been returned yet.
     owed: u32,
     paused: bool,
     closing: bool,
@@ -32,7 +35,7 @@ struct Session {
 pub(super) struct TrunkState {
     sessions: HashMap<u32, Session>,
     outbox: Outbox,
-    /// Why the trunk has ended.
+    /// The status that ended the trunk.
     end: Option<Status>,
 }
 
@@ -66,18 +69,18 @@ impl TrunkState {
         }
     }
 
-    /// Ends the trunk, unless it has ended for another reason.
+    /// Ends the trunk. If it has already ended, keeps the first status.
     pub(super) fn end(&mut self, status: Status) {
         self.end.get_or_insert(status);
     }
 
-    /// If the trunk has ended: why, and its sessions, which are forgotten here.
+    /// If the trunk has ended, removes its sessions and returns them with the status.
     pub(super) fn take_ending(&mut self) -> Option<Ending> {
         let status = self.end.clone()?;
         Some(Ending { status, numbers: std::mem::take(&mut self.sessions).into_keys().collect() })
     }
 
-    /// The next `OpenTrunkRequest`, with all that has gathered since the last one.
+    /// Polls for the next encoded `OpenTrunkRequest`, which batches the queued inputs.
     pub(super) fn poll_message(&mut self, context: &Context<'_>) -> Poll<Bytes> {
         let Some(message) = self.outbox.messages.pop_front() else {
             self.outbox.writer = Some(context.waker().clone());
@@ -87,7 +90,7 @@ impl TrunkState {
         Poll::Ready(message.into())
     }
 
-    /// Appends the events of an `OpenTrunkResponse`, whose frames are not copied. `None` if it is malformed.
+    /// Appends the events of an `OpenTrunkResponse` without copying its frames. Returns `None` if it is malformed.
     pub(super) fn receive(&mut self, message: &Bytes, batch: &mut Vec<(u32, Event)>) -> Option<()> {
         let mut rest = &message[..];
         while !rest.is_empty() {
@@ -131,7 +134,7 @@ impl Session {
     }
 }
 
-/// Encoded messages that wait to be written; the last one still grows.
+/// Encoded messages that are waiting to be written. New inputs are appended to the last message.
 #[derive(Default)]
 struct Outbox {
     messages: VecDeque<Vec<u8>>,
