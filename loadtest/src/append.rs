@@ -1,4 +1,4 @@
-//! `load append`: many publishers, many rooms; everything acked is read back.
+//! `load append`: many publishers send to many rooms, and every acked message is then read back.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -25,12 +25,12 @@ use crate::{
     target::{Target, with_target},
 };
 
-/// How many rooms are created or read back at once.
+/// The number of rooms that are created or read back concurrently.
 pub(crate) const ROOMS_AT_ONCE: usize = 8;
-/// How long the servers get to write what they still hold, before the costs are counted.
+/// How long the servers get to flush buffered writes before their costs are sampled.
 const SETTLE: Duration = Duration::from_secs(1);
 
-/// What happened to the messages so far.
+/// Counts of message outcomes.
 #[derive(Default)]
 struct Tally {
     acked: u64,
@@ -41,12 +41,12 @@ struct Tally {
     foreign: u64,
 }
 
-/// What all publishers share.
+/// The state that all publishers share.
 struct Load {
     begun: Instant,
     measure_from: Instant,
     until: Instant,
-    /// Between two messages of one publisher; `None`: closed loop.
+    /// The interval between a publisher's messages. `None` means a closed loop.
     interval: Option<Duration>,
     bytes: usize,
     latencies: Mutex<Latencies>,
@@ -57,7 +57,7 @@ struct Publisher {
     number: u32,
     client: Client,
     rooms: Vec<String>,
-    /// When its first message is due, so that publishers do not send in step.
+    /// The offset of the publisher's first message, so that publishers do not send in lockstep.
     phase: Duration,
     state: Mutex<State>,
 }
@@ -161,7 +161,7 @@ fn judge(report: &mut Report, tally: &Tally, findings: Findings) {
     }
 }
 
-/// The rooms that a publisher sends to, as indices: all rooms are shared out evenly.
+/// Returns the indices of the rooms that a publisher sends to. Rooms are distributed evenly.
 fn rooms_of(publisher: u32, publishers: u32, rooms: u32) -> Vec<u32> {
     if rooms <= publishers {
         return vec![publisher % rooms];
@@ -205,7 +205,7 @@ async fn create_rooms(clients: &[Client], count: u32) -> Result<Vec<String>> {
     Ok(rooms)
 }
 
-/// One place in flight of a publisher: sends one message after the other until the time is up.
+/// Drives one of a publisher's in-flight slots: sends messages sequentially until the time is up.
 async fn publish(publisher: Arc<Publisher>, load: Arc<Load>) {
     loop {
         let intended = match load.interval {
@@ -229,7 +229,7 @@ async fn publish(publisher: Arc<Publisher>, load: Arc<Load>) {
     }
 }
 
-/// Sends one message; returns whether there is sense in sending more.
+/// Sends one message, and returns whether to keep sending.
 async fn publish_one(publisher: &Publisher, load: &Load, intended: Instant) -> bool {
     let (ticket, text) = {
         let mut state = lock(&publisher.state);
@@ -256,7 +256,7 @@ async fn publish_one(publisher: &Publisher, load: &Load, intended: Instant) -> b
             tally.unknown += u64::from(unknown);
             tally.refused += u64::from(!unknown);
             tally.first_error.get_or_insert_with(|| error.to_string());
-            // What is refused once is refused for ever; a bounded number of them tells enough.
+            // Stop after a refusal, because further messages would be refused too.
             unknown && publisher.client.ended().is_none()
         }
     }
@@ -272,7 +272,7 @@ async fn read_back(publishers: &[Arc<Publisher>], rooms: &[String], load: &Arc<L
         readers.spawn(async move {
             let _place = at_once.acquire().await?;
             let client = publishers[number % publishers.len()].client.clone();
-            // Where the room stands among those of its publishers.
+            // The room's index in its publishers' own room lists.
             let own = if count <= publishers.len() { 0 } else { number / publishers.len() };
             read_room(&client, &room, |event| {
                 if event.kind != "message" {
@@ -304,7 +304,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rooms_are_shared_out() {
+    fn rooms_are_distributed_evenly_among_publishers() {
         assert_eq!(rooms_of(3, 64, 64), [3]);
         assert_eq!(rooms_of(66, 100, 64), [2]);
         assert_eq!(rooms_of(1, 2, 5), [1, 3]);
@@ -313,7 +313,7 @@ mod tests {
         assert_eq!(all, (0..100).collect::<Vec<_>>());
         for publisher in 0..7 {
             for (own, room) in rooms_of(publisher, 7, 100).into_iter().enumerate() {
-                assert_eq!((room / 7) as usize, own, "read back at the place where it was sent");
+                assert_eq!((room / 7) as usize, own, "read-back uses the same room index as sending");
             }
         }
     }

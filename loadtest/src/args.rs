@@ -48,7 +48,7 @@ fn hide_existing_cluster_option(arg: clap::Arg) -> clap::Arg {
     if matches!(arg.get_id().as_str(), "ready_file" | "router" | "token" | "ca") { arg.hide(true) } else { arg }
 }
 
-/// What every load test takes.
+/// The options that all load tests share.
 #[derive(Clone, Debug, Args)]
 pub struct Common {
     /// Start a temporary local cluster for this test, and stop it afterwards.
@@ -81,7 +81,7 @@ pub struct Common {
     /// Without --dev: PEM file with the CA certificates to trust for https:// routers.
     #[arg(long, env = "HANSARD_CA", value_name = "FILE")]
     pub ca: Option<PathBuf>,
-    /// With --dev: have an index for searches, which costs some CPU for each message.
+    /// With --dev: enable the search index, which costs some CPU time per message.
     #[arg(skip)]
     pub search: bool,
     /// Measurement time, in seconds.
@@ -110,7 +110,7 @@ pub struct Common {
 /// `hansard load append`
 #[derive(Debug, Args)]
 pub struct AppendArgs {
-    /// Where, and for how long.
+    /// The target cluster and the duration.
     #[command(flatten)]
     pub common: Common,
     /// Number of rooms.
@@ -142,7 +142,7 @@ pub struct AppendArgs {
 /// `hansard load fanout`
 #[derive(Debug, Args)]
 pub struct FanoutArgs {
-    /// Where, and for how long.
+    /// The target cluster and the duration.
     #[command(flatten)]
     pub common: Common,
     /// Number of sessions that follow the room.
@@ -162,7 +162,7 @@ pub struct FanoutArgs {
 /// `hansard load connect`
 #[derive(Debug, Args)]
 pub struct ConnectArgs {
-    /// Where, and for how long the sessions stand idle.
+    /// The target cluster, and how long the sessions stay idle.
     #[command(flatten)]
     pub common: Common,
     /// Number of sessions.
@@ -176,7 +176,7 @@ pub struct ConnectArgs {
 /// `hansard load failover`
 #[derive(Debug, Args)]
 pub struct FailoverArgs {
-    /// Where; only --dev will do.
+    /// The target cluster, which must be --dev.
     #[command(flatten)]
     pub common: Common,
     /// Number of rooms, each with one sender.
@@ -196,7 +196,7 @@ pub struct FailoverArgs {
 /// `hansard load history`
 #[derive(Debug, Args)]
 pub struct HistoryArgs {
-    /// Where, and for how long.
+    /// The target cluster and the duration.
     #[command(flatten)]
     pub common: Common,
     /// Number of rooms.
@@ -219,7 +219,7 @@ pub struct HistoryArgs {
 /// `hansard load recovery`
 #[derive(Debug, Args)]
 pub struct RecoveryArgs {
-    /// Where (only --dev will do), and for how long acks are measured before and after.
+    /// The target cluster, which must be --dev, and how long acks are measured before and after the catch-up.
     #[command(flatten)]
     pub common: Common,
     /// Number of rooms, each with one sender.
@@ -239,7 +239,7 @@ pub struct RecoveryArgs {
 /// `hansard load search`
 #[derive(Debug, Args)]
 pub struct SearchArgs {
-    /// Where, and for how long.
+    /// The target cluster and the duration.
     #[command(flatten)]
     pub common: Common,
     /// Number of messages to store before the test.
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn takes_the_documented_command() {
+    fn documented_append_command_parses() {
         let line = "load append --dev --nodes 3 --routers 1 --rooms 64 --publishers 64 --inflight 32 --bytes 200 \
                     --seconds 10 --output json";
         let Ok(LoadCommand::Append(append)) = parse(line) else { panic!() };
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_has_no_bounds() {
+    fn out_of_range_arguments_are_rejected() {
         for line in [
             "load append --readers 101",
             "load append --seconds 0",

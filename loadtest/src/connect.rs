@@ -1,4 +1,4 @@
-//! `load connect`: many idle sessions, and what each costs.
+//! `load connect`: opens many idle sessions and measures the cost of each.
 
 use std::{future::Future, time::Duration};
 
@@ -13,10 +13,10 @@ use crate::{
     target::{Target, with_target},
 };
 
-/// Files that are open beside sessions.
+/// The number of file descriptors needed in addition to the sessions.
 const OTHER_FILES: u64 = 64;
 
-/// Runs so many of the same thing at once and collects what they give; the first failure ends all.
+/// Runs `count` futures concurrently and collects their results in order. Stops at the first error.
 pub(crate) async fn all<T, F>(count: usize, mut start: impl FnMut() -> F) -> Result<Vec<T>>
 where
     F: Future<Output = Result<T>>,
@@ -53,7 +53,7 @@ pub(crate) async fn run(args: ConnectArgs) -> Result<bool> {
 }
 
 async fn measure(args: &ConnectArgs, target: &Target) -> Result<Report> {
-    // What one session brings along, such as caches, belongs to no session.
+    // Open one session before the baseline, so that one-off costs such as caches are not attributed to sessions.
     let first = target.connect().await?;
     let mut latencies = Latencies::new();
     let empty = target.meter.sample().await;
@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn runs_all_and_stops_at_the_first_failure() {
+    async fn join_collects_results_in_order_or_returns_first_error() {
         let mut number = 0;
         let found = all(5, || {
             number += 1;

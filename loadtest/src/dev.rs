@@ -12,17 +12,14 @@ use tokio::process::{Child, Command};
 
 use crate::disk;
 
-/// How long a cluster may take to serve.
 const START: Duration = Duration::from_secs(120);
-/// How long it may take to stop.
 pub(crate) const STOP: Duration = Duration::from_secs(60);
 
-/// The ready file of a cluster of our own, in its directory.
+/// The name of the ready file in the cluster's directory.
 const READY: &str = "ready.json";
-/// Its data.
+/// The name of the data directory in the cluster's directory.
 const DATA: &str = "data";
 
-/// How many of each a cluster has.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Size {
     pub(crate) nodes: u16,
@@ -30,7 +27,7 @@ pub(crate) struct Size {
     pub(crate) shards: u16,
 }
 
-/// A cluster of our own.
+/// A running `hansard dev` cluster that this process owns.
 pub(crate) struct Dev {
     child: Child,
     directory: PathBuf,
@@ -38,7 +35,7 @@ pub(crate) struct Dev {
 }
 
 impl Dev {
-    /// Starts `hansard dev` in a fresh directory under `parent`, and waits until it serves.
+    /// Starts `hansard dev` in a new directory under `parent`, and waits until it is ready.
     pub(crate) async fn start(parent: &Path, keep: bool, size: Size, flags: &[&str]) -> Result<Self> {
         let mut dev = Self::spawn(parent, keep, size, flags)?;
         if let Err(error) = dev.ready().await {
@@ -48,7 +45,7 @@ impl Dev {
         Ok(dev)
     }
 
-    /// The same without waiting.
+    /// Like [`Self::start`], but does not wait until the cluster is ready.
     pub(crate) fn spawn(parent: &Path, keep: bool, size: Size, flags: &[&str]) -> Result<Self> {
         std::fs::create_dir_all(parent).with_context(|| format!("cannot create {}", parent.display()))?;
         disk::require_disk(parent)?;
@@ -69,7 +66,8 @@ impl Dev {
             .stdin(Stdio::piped())
             .stdout(log.try_clone()?)
             .stderr(log)
-            // Ctrl-C reaches this process alone, which then stops the cluster in order.
+            // A separate process group, so that Ctrl-C reaches only this process, which then stops the cluster
+            // gracefully.
             .process_group(0)
             .kill_on_drop(true)
             .spawn()
@@ -77,7 +75,7 @@ impl Dev {
         Ok(Self { child, directory, keep })
     }
 
-    /// Waits until it serves. The data of one that fails to is kept.
+    /// Waits until the cluster is ready. Keeps its data if it fails to start.
     pub(crate) async fn ready(&mut self) -> Result<()> {
         let outcome = self.wait_until_ready(&self.ready_file()).await;
         self.keep |= outcome.is_err();
@@ -123,11 +121,11 @@ impl Dev {
 
     pub(crate) async fn stop(mut self) {
         let pid = self.child.id().and_then(|pid| Pid::from_raw(pid as i32));
-        // One that is gone already needs no signal.
+        // Ignore the error if the process has already exited.
         let _ = pid.map(|pid| kill_process(pid, Signal::TERM));
         if tokio::time::timeout(STOP, self.child.wait()).await.is_err() {
             eprintln!("hansard: the cluster did not stop within {STOP:?}; killing it");
-            // Its servers end with it.
+            // The cluster's servers exit with their parent.
             let _ = self.child.kill().await;
         }
         if self.keep {

@@ -4,10 +4,10 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 
-/// File systems that live in memory, where a sync costs nothing and a figure means nothing.
+/// In-memory file systems, on which a sync costs nothing and results would be meaningless.
 const IN_MEMORY: [&str; 3] = ["tmpfs", "ramfs", "devtmpfs"];
 
-/// Refuses a directory that is not on a disk.
+/// Fails if the directory is not on a disk.
 pub(crate) fn require_disk(directory: &Path) -> Result<()> {
     let directory = directory.canonicalize().with_context(|| format!("cannot resolve {}", directory.display()))?;
     let mounts = std::fs::read_to_string("/proc/self/mounts").context("cannot read /proc/self/mounts")?;
@@ -21,7 +21,8 @@ pub(crate) fn require_disk(directory: &Path) -> Result<()> {
     }
 }
 
-/// The type of the file system that holds a directory: that of the longest mount point above it, the newest of equals.
+/// Returns the file system type of the longest mount point that contains `directory`. If several are equal, the last
+/// one wins.
 fn kind<'a>(mounts: &'a str, directory: &Path) -> Option<&'a str> {
     let mut best: Option<(usize, &str)> = None;
     for line in mounts.lines() {
@@ -56,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_memory() {
+    fn directory_on_tmpfs_is_rejected() {
         if Path::new("/dev/shm").is_dir()
             && kind(&std::fs::read_to_string("/proc/self/mounts").unwrap(), Path::new("/dev/shm")) == Some("tmpfs")
         {

@@ -1,4 +1,4 @@
-//! `load failover`: kills nodes one after the other while messages are sent, and measures how long each room is silent.
+//! `load failover`: kills nodes one at a time while messages are sent, and measures how long each room is unavailable.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -27,16 +27,16 @@ use crate::{
     target::{Target, with_target},
 };
 
-/// Slots of a cluster, which a new one shares out among its shards in equal runs.
+/// The number of slots. A new cluster divides them into equal ranges, one per shard.
 const SLOTS: usize = 4_096;
-/// How long after a kill rooms are watched.
+/// How long rooms are observed after a kill.
 const WATCHED: Duration = Duration::from_secs(5);
-/// How long the cluster may take to be whole again.
+/// How long the cluster may take to become healthy again.
 const WHOLE: Duration = Duration::from_secs(60);
-/// How long it must have been whole before the next kill: leaders are balanced again after a restart.
+/// How long the cluster must stay healthy before the next kill, because leaders are rebalanced after a restart.
 const STEADY: Duration = Duration::from_secs(3);
 
-/// A room, its sender, and what was sent.
+/// A room with its sender and the messages sent to it.
 struct Talk {
     client: Client,
     room: String,
@@ -48,7 +48,7 @@ struct Talk {
 #[derive(Default)]
 struct State {
     acked: Vec<Sent>,
-    /// When the message that waits for its ack was sent.
+    /// When the message that is currently in flight was sent.
     under_way: Option<Instant>,
 }
 
@@ -60,7 +60,7 @@ struct Sent {
     seq: u64,
 }
 
-/// The silences that were found.
+/// The measured outages, separately for rooms whose leader was killed and for other rooms.
 struct Silences {
     led: Latencies,
     others: Latencies,
@@ -133,7 +133,7 @@ async fn start_talks(args: &FailoverArgs, target: &Target) -> Result<Vec<Arc<Tal
     Ok(talks)
 }
 
-/// Sends one message after the other.
+/// Sends messages sequentially until stopped.
 async fn send(talk: Arc<Talk>) -> Result<()> {
     while !talk.stop.load(Ordering::Relaxed) {
         let at = Instant::now();
@@ -145,7 +145,7 @@ async fn send(talk: Arc<Talk>) -> Result<()> {
     Ok(())
 }
 
-/// Waits until every node is up and leads something, every shard has a leader, and it stays so.
+/// Waits until every node is reachable and leads a shard, and the leaders are stable.
 async fn whole(operator: &Client) -> Result<GetClusterStatusResponse> {
     let deadline = Instant::now() + WHOLE;
     let mut since = Instant::now();
@@ -180,14 +180,15 @@ impl Talk {
         state.acked.push(sent);
     }
 
-    /// The longest that a message took, or has taken until now, that was under way at `from` or sent later.
+    /// Returns the highest latency among the messages in flight at `from` or sent later, including a message that is
+    /// still unacked.
     fn silence(&self, from: Instant) -> Duration {
         let state = self.state();
         let acked = state.acked.iter().filter(|sent| sent.at + sent.took > from).map(|sent| sent.took);
         acked.chain(state.under_way.map(|at| at.elapsed())).max().unwrap_or_default()
     }
 
-    /// How many messages were acked, and how many of them are not there.
+    /// Returns the number of acked messages, and how many of them are missing from the room.
     async fn read_back(&self) -> Result<(usize, usize)> {
         let mut there = BTreeSet::new();
         read_room(&self.client, &self.room, |event| {
@@ -213,7 +214,7 @@ impl Silences {
     }
 }
 
-/// The shard of a room in a cluster that nobody has rearranged: its slot is the id's first 12 bits.
+/// Returns a room's shard index under the initial slot assignment. The slot is the first 12 bits of the room's id.
 fn ordinal(room: &str, shards: usize) -> Option<usize> {
     let slot = usize::from_str_radix(room.get(..3)?, 16).ok()?;
     Some(slot * shards / SLOTS)
@@ -224,7 +225,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rooms_are_where_the_slots_were_first_shared_out() {
+    fn shard_index_follows_initial_slot_assignment() {
         assert_eq!(ordinal("000fffffffffffffffffffffffffffff", 12), Some(0));
         assert_eq!(ordinal("fff00000000000000000000000000000", 12), Some(11));
         assert_eq!(ordinal("80000000000000000000000000000000", 2), Some(1));

@@ -1,4 +1,4 @@
-//! `load fanout`: one room, many followers, and how long a message takes to reach them all.
+//! `load fanout`: measures how long a message takes to reach the many followers of one room.
 //!
 //! The followers run on their own thread. On a shared thread, each step of a send would queue behind all the followers,
 //! and the test would report that wait as delivery latency.
@@ -34,16 +34,16 @@ use crate::{
     target::{Target, with_target},
 };
 
-/// How long the last messages may take to reach everybody.
+/// How long the last messages may take to reach all followers.
 const DRAIN: Duration = Duration::from_secs(30);
-/// Messages under way at once; those that are due while none may start count from when they were due.
+/// The maximum number of messages in flight. A message delayed by this limit is still timed from when it was due.
 const IN_FLIGHT: u32 = 64;
-/// Items that a follower takes at once.
+/// The number of items that a follower reads at once.
 const BATCH: usize = 256;
 /// WebSockets that connect concurrently.
 const CONNECTING: u32 = 32;
 
-/// What all followers share.
+/// The state that all followers share.
 struct Room {
     begun: Instant,
     measure_from: Instant,
@@ -181,7 +181,7 @@ async fn measure(args: &FanoutArgs, target: &Target, runtime: &Handle) -> Result
     Ok(report)
 }
 
-/// Follows the room in every session, and waits until all follows stand.
+/// Follows the room in every session, and waits until all follows are established.
 async fn follow_all(clients: &[Client], room: &str) -> Result<Vec<Follow>> {
     let mut follows = clients.iter().map(|client| client.follow(room, Start::Now)).collect::<Result<Vec<_>, _>>()?;
     for follow in &mut follows {
@@ -193,7 +193,7 @@ async fn follow_all(clients: &[Client], room: &str) -> Result<Vec<Follow>> {
     Ok(follows)
 }
 
-/// Reads a follow until it is told to stop, and checks that messages come in the publisher's order, each once.
+/// Reads a follow until the task is aborted, and checks that messages arrive once each and in order.
 async fn read(mut follow: Follow, room: Arc<Room>) {
     let mut items = Vec::with_capacity(BATCH);
     let mut last_seq = 0;
@@ -256,7 +256,7 @@ async fn read_websockets(mut events: Events, followers: u32, room: Arc<Room>) {
     }
 }
 
-/// When messages are due.
+/// The schedule on which messages are due.
 struct Clock {
     begun: Instant,
     until: Instant,
@@ -269,7 +269,7 @@ impl Clock {
     }
 }
 
-/// Sends messages when they are due; returns how many were acked. Every failure ends the test.
+/// Sends messages when they are due, and returns how many were acked. Any failure ends the test.
 async fn publish_all(
     client: Client,
     room: String,

@@ -11,17 +11,18 @@ use tokio::task::JoinSet;
 
 use crate::transcript::{Texts, Transcript};
 
-/// Calls under way in all while rooms are made and filled: enough to fill entries, little enough for the servers' queues.
+/// The number of concurrent calls while rooms are created and filled: enough to fill Raft entries, but not to overflow
+/// the servers' queues.
 const UNDER_WAY: usize = 1_024;
 
-/// A room, who reads and writes it, and what was sent to it.
+/// A room, the client that reads and writes it, and the messages sent to it.
 pub(crate) struct Room {
     pub(crate) client: Client,
     pub(crate) id: String,
     pub(crate) transcript: Transcript,
 }
 
-/// Makes rooms, shared out among the clients.
+/// Creates `count` rooms, distributed among the clients.
 pub(crate) async fn rooms(clients: &[Client], count: u32, texts: Texts) -> Result<Vec<Arc<Room>>> {
     let next = Arc::new(AtomicU32::new(0));
     let mut makers = JoinSet::new();
@@ -49,7 +50,7 @@ pub(crate) async fn rooms(clients: &[Client], count: u32, texts: Texts) -> Resul
     Ok(made)
 }
 
-/// Sends so many messages to each room.
+/// Sends `each` messages to every room.
 pub(crate) async fn fill(rooms: &[Arc<Room>], each: u64) -> Result<()> {
     let (rooms, next): (Arc<[Arc<Room>]>, _) = (rooms.into(), Arc::new(AtomicU64::new(0)));
     let (count, all) = (rooms.len() as u64, rooms.len() as u64 * each);
@@ -57,7 +58,7 @@ pub(crate) async fn fill(rooms: &[Arc<Room>], each: u64) -> Result<()> {
     for _ in 0..UNDER_WAY {
         let (rooms, next) = (rooms.clone(), next.clone());
         senders.spawn(async move {
-            // In turn, so that all shards have work all the time.
+            // Go round-robin over the rooms, so that all shards are always busy.
             loop {
                 let turn = next.fetch_add(1, Ordering::Relaxed);
                 if turn >= all {
@@ -83,7 +84,7 @@ impl Room {
     }
 }
 
-/// How many messages are acked in all.
+/// Returns the total number of acked messages.
 pub(crate) fn acked(rooms: &[Arc<Room>]) -> u64 {
     rooms.iter().map(|room| room.transcript.count()).sum()
 }

@@ -24,10 +24,10 @@ use crate::{
     transcript::{ReadbackErrors, Texts},
 };
 
-/// A page ends early when its contents have so many bytes; see docs/integrate/protocol-reference.md.
+/// The server ends a page early when its contents reach this size. See docs/integrate/protocol-reference.md.
 const PAGE_BYTES: usize = 1 << 20;
 
-/// What all readers share.
+/// The state that all readers share.
 struct Load {
     rooms: Vec<Arc<Room>>,
     page: u64,
@@ -39,7 +39,7 @@ struct Load {
 struct Tally {
     pages: u64,
     messages: u64,
-    /// Pages that had a hole, or less than was asked for, or another text than was sent.
+    /// The number of pages that had a hole, too few entries or a wrong text.
     wrong: u64,
     first_wrong: Option<String>,
     forwards: Latencies,
@@ -125,7 +125,7 @@ impl Tally {
     }
 }
 
-/// Reads every room from end to end.
+/// Reads every room completely, and compares it with the messages sent.
 pub(crate) async fn read_whole(rooms: &[Arc<Room>]) -> Result<ReadbackErrors> {
     const AT_ONCE: usize = 8;
     let mut found = ReadbackErrors::default();
@@ -134,7 +134,7 @@ pub(crate) async fn read_whole(rooms: &[Arc<Room>]) -> Result<ReadbackErrors> {
         let reading = crate::connect::all(some.len(), || {
             let room = some.next().cloned();
             async move {
-                let room = room.context("one for each")?;
+                let room = room.context("each task has a room")?;
                 let mut reading = room.transcript.reading();
                 read_room(&room.client, &room.id, |event| reading.see(event)).await?;
                 Ok(reading.found())
@@ -145,7 +145,7 @@ pub(crate) async fn read_whole(rooms: &[Arc<Room>]) -> Result<ReadbackErrors> {
     Ok(found)
 }
 
-/// One reader: a page from anywhere in any room, forwards or backwards, one after the other.
+/// Runs one reader, which repeatedly reads a page from a random position of a random room, in a random direction.
 async fn read(client: Client, mut dice: Writer, load: Arc<Load>) -> Result<()> {
     loop {
         let begun = Instant::now();
@@ -153,7 +153,7 @@ async fn read(client: Client, mut dice: Writer, load: Arc<Load>) -> Result<()> {
             return Ok(());
         }
         let room = &load.rooms[dice.below(load.rooms.len() as u64) as usize];
-        // The room's creation, and its messages.
+        // One entry for the room's creation, plus its messages.
         let head = room.transcript.count() + 1;
         let backwards = dice.below(2) == 1;
         let cursor = dice.below(head);
@@ -175,7 +175,7 @@ async fn read(client: Client, mut dice: Writer, load: Arc<Load>) -> Result<()> {
     }
 }
 
-/// Whether a page has all that was asked for, without a hole, unless its bytes are many.
+/// Checks that a page covers the requested range without holes. A page that reached the size limit may be shorter.
 fn check_page(page: &ListHistoryResponse, (after, before): (u64, u64), head: u64, limit: u64) -> Result<()> {
     let (from, to) = match before {
         0 => (after + 1, head.min(after + limit)),
@@ -217,12 +217,12 @@ mod tests {
     }
 
     #[test]
-    fn a_page_has_all_that_was_asked_for() {
+    fn page_must_cover_requested_range() {
         let good = |from, to, cursor| check_page(&page(from, to, 50), cursor, 50, 10).is_ok();
         assert!(good(1, 10, (0, 0)) && good(48, 50, (47, 0)), "forwards");
         assert!(good(40, 49, (0, 50)) && good(1, 3, (0, 4)) && good(41, 50, (0, 51)), "backwards");
         assert!(!good(1, 9, (0, 0)) && !good(2, 11, (0, 0)) && !good(41, 49, (0, 50)) && !good(39, 48, (0, 50)));
-        assert!(check_page(&page(1, 10, 49), (0, 0), 50, 10).is_err(), "another head");
+        assert!(check_page(&page(1, 10, 49), (0, 0), 50, 10).is_err(), "wrong head seq");
         let mut hole = page(1, 10, 50);
         hole.events.remove(4);
         assert!(check_page(&hole, (0, 0), 50, 10).is_err());

@@ -5,15 +5,14 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
-/// The highest latency kept apart; higher ones count as this, microseconds.
+/// The highest latency that the histogram distinguishes, in microseconds. Higher values are clamped.
 const MOST_US: u64 = 120_000_000;
 
-/// Latencies.
 pub(crate) struct Latencies {
     histogram: Histogram<u64>,
 }
 
-/// What became of them, milliseconds.
+/// A summary of latencies, in milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize)]
 pub(crate) struct Percentiles {
     pub(crate) count: u64,
@@ -34,7 +33,7 @@ impl Latencies {
         self.histogram.saturating_record(latency.as_micros().clamp(1, u128::from(MOST_US)) as u64);
     }
 
-    /// What so large a part of them took at most, milliseconds.
+    /// Returns the latency at a quantile, in milliseconds.
     pub(crate) fn at_ms(&self, part: f64) -> f64 {
         self.histogram.value_at_quantile(part) as f64 / 1_000.0
     }
@@ -58,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tells_percentiles_in_milliseconds() {
+    fn percentiles_are_reported_in_milliseconds() {
         let mut latencies = Latencies::new();
         for ms in 1..=1_000 {
             latencies.record(Duration::from_millis(ms));
@@ -71,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn outliers_are_kept_at_the_bound() {
+    fn outliers_are_clamped_to_maximum() {
         let mut latencies = Latencies::new();
         latencies.record(Duration::from_secs(1_000));
         latencies.record(Duration::ZERO);
