@@ -19,11 +19,11 @@ pub enum OwnNews {
         /// Everything up to this seq is read.
         seq: u64,
     },
-    /// The user was added to a room, or received the first message in it.
+    /// The user was added to a room, or another user opened a DM with them.
     Added {
         room: RoomId,
     },
-    /// The user has left a room but remains a member, so no entry ends their follows.
+    /// The user has left a room to which they keep access, so no entry ends their follows.
     Left {
         room: RoomId,
         /// The room's newest seq.

@@ -34,7 +34,7 @@ impl Answers {
                 // The caller may have stopped waiting.
                 drop(caller.send(Ok(Outcome::Proposed(proposed))));
             }
-            Caller::Session(inbox, number) => self.answered(inbox, number, ProposalOutcome::Committed(committed)),
+            Caller::Session(inbox, number) => self.enqueue(inbox, number, ProposalOutcome::Committed(committed)),
         }
     }
 
@@ -43,19 +43,19 @@ impl Answers {
         match caller {
             Caller::Call(caller) => drop(caller.send(answer)),
             Caller::Session(inbox, number) => {
-                let answered = match answer {
+                let outcome = match answer {
                     Ok(Outcome::Proposed(Proposed { seq, time_us, provisional, .. })) => {
                         ProposalOutcome::Committed(Committed { seq, time_us, provisional })
                     }
                     answer => ProposalOutcome::Otherwise(Box::new(answer)),
                 };
-                self.answered(inbox, number, answered);
+                self.enqueue(inbox, number, outcome);
             }
         }
     }
 
-    fn answered(&mut self, inbox: Arc<Inbox>, number: u32, answered: ProposalOutcome) {
-        if inbox.answered(number, answered) {
+    fn enqueue(&mut self, inbox: Arc<Inbox>, number: u32, outcome: ProposalOutcome) {
+        if inbox.answered(number, outcome) {
             self.wake.push(inbox);
         }
     }
