@@ -22,16 +22,16 @@ pub enum TokenError {
          not supported"
     )]
     Malformed,
-    /// It is signed in a way that is not taken.
+    /// The token's signature algorithm is not supported.
     #[error("the token's `alg` must be RS256, PS256, ES256, ES384, EdDSA or Ed25519")]
     Algorithm,
     /// The header has `crit`, and no critical extension is supported.
     #[error("the token's header has `crit`, but no critical extensions are supported")]
     Critical,
-    /// Its key is not among those that are trusted.
+    /// The token's key is not a trusted key.
     #[error("the token is signed with an unknown key; check its issuer")]
     UnknownKey,
-    /// The token is not known here, and too many other lookups from the same address are waiting.
+    /// The token is not cached, and too many other lookups from the same address are waiting.
     #[error("too many unknown tokens from this address")]
     TooManyUnknown,
     /// No keys are available from the identity provider.
@@ -40,24 +40,24 @@ pub enum TokenError {
     /// The token has the cluster's own format, but matches no credential.
     #[error("unknown token: it has expired, was revoked, or was never issued")]
     Unknown,
-    /// Its signature does not fit.
+    /// The token's signature is invalid.
     #[error("the token's signature is invalid")]
     Forged,
-    /// A claim that must be there is missing, or is of another form.
+    /// A required claim is missing or has the wrong type.
     #[error("the token needs the claim `{claim}`, {wanted}")]
     Claim {
-        /// Its name.
+        /// The claim's name.
         claim: &'static str,
-        /// What it must be.
+        /// A description of the expected value.
         wanted: &'static str,
     },
-    /// The claim that names people is missing.
+    /// The claim that identifies the user is missing.
     #[error("the token needs the claim `{0}`, a string of 1 to 256 bytes that identifies the user")]
     NoPerson(String),
-    /// It is of another issuer.
+    /// The token is from another issuer.
     #[error("the token is from another issuer: its `iss` must be exactly {0:?}")]
     WrongIssuer(String),
-    /// It is for another audience.
+    /// The token is for another audience.
     #[error("the token is for another audience: {0:?} must be in its `aud`")]
     WrongAudience(String),
     /// The token has expired.
@@ -69,24 +69,24 @@ pub enum TokenError {
     /// The token is an ID token or a logout token, not an access token.
     #[error("this is an ID token or a logout token; API calls require an access token")]
     OtherPurpose,
-    /// It was revoked.
+    /// The token was revoked.
     #[error("{}", refuse::REVOKED_TEXT)]
     Revoked,
-    /// The person's tokens were revoked just now, and new ones are not good yet.
+    /// The user's tokens were revoked moments ago, and new tokens are not accepted yet.
     #[error(
         "the user's tokens were revoked; use a token issued at {} or later",
         convert::timestamp_s(*good_from_s)
     )]
     RevokedUntil {
-        /// Tokens issued from this time on are valid, in seconds since 1970.
+        /// Tokens issued from this time on are valid, in Unix seconds.
         good_from_s: i64,
-        /// The time of the check, in seconds since 1970.
+        /// The time of the check, in Unix seconds.
         now_s: i64,
     },
 }
 
 impl TokenError {
-    /// The reason that clients are told.
+    /// Returns the error reason that is sent to clients.
     pub const fn reason(&self) -> &'static str {
         match self {
             Self::Malformed
@@ -108,7 +108,7 @@ impl TokenError {
         }
     }
 
-    /// The label that metrics count it under; finer than the reason.
+    /// Returns the metric label, which is more specific than the reason.
     pub const fn label(&self) -> &'static str {
         match self {
             Self::Malformed | Self::Algorithm | Self::Critical => "malformed",
@@ -126,7 +126,7 @@ impl TokenError {
         }
     }
 
-    /// What clients are told.
+    /// Converts the error to the status that is sent to clients.
     pub fn into_status(self) -> Status {
         match &self {
             Self::RevokedUntil { good_from_s, now_s } => {
@@ -146,29 +146,29 @@ pub struct Claims(pub(super) Map<String, Value>);
 /// Claims that have been validated.
 pub struct Checked {
     pub issuer: Arc<str>,
-    /// What names the person: `sub`, or the claim that the settings say.
+    /// The user's identifier: the value of `sub`, or of the configured `person_claim`.
     pub subject: String,
-    /// `sub`, where another claim names the person; else empty.
+    /// The value of `sub` if another claim identifies the user, and empty otherwise.
     pub(crate) former_subject: String,
     pub token_id: Option<Arc<str>>,
     pub issued_s: i64,
     pub expires_s: i64,
     pub operator: bool,
-    /// Its `scope` has the word `trunk`.
+    /// Whether the `scope` claim contains `trunk`.
     pub(crate) trunk: bool,
 }
 
-/// The issuer and audience that tokens must have, and the claims that name people and operators.
+/// The issuer and audience that tokens must have, and the claims that identify users and operators.
 pub struct TokenRules {
     pub issuer: String,
     pub audience: String,
-    /// The claim that names a person.
+    /// The claim that identifies a user.
     pub person_claim: String,
     pub operators: OperatorRule,
     pub leeway: Leeway,
 }
 
-/// By how many seconds the issuer's clock may differ.
+/// The tolerated skew of the issuer's clock, in seconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Leeway {
     ahead_s: i64,
@@ -176,10 +176,10 @@ pub struct Leeway {
 }
 
 impl Leeway {
-    /// For tokens presented with calls. The leeway is small, so that a token from before a revocation cannot claim to
-    /// be from long after it.
+    /// The leeway for tokens presented with calls. It is small, so that a token issued before a revocation cannot
+    /// appear to be from long after it.
     pub const OF_CALLS: Self = Self { ahead_s: TOKEN_LEEWAY_S, behind_s: 0 };
-    /// For tokens that the provider hands over itself while somebody signs in or out.
+    /// The leeway for tokens that come directly from the provider during sign-in or sign-out.
     pub(crate) const OF_SIGN_IN: Self = Self { ahead_s: SIGN_IN_LEEWAY_S, behind_s: SIGN_IN_LEEWAY_S };
 }
 
@@ -224,7 +224,7 @@ impl Claims {
         let expires_s = expires_s.ok_or(TokenError::Claim { claim: "exp", wanted: SECONDS })?;
         let name = |claim| self.text(claim).filter(|name| (1..=MAX_SUBJECT_BYTES).contains(&name.len()));
         let subject = name("sub").ok_or(TokenError::Claim { claim: "sub", wanted: "a string of 1 to 256 bytes" })?;
-        // Keep `sub` as the former subject, so that a person first known by it keeps their identity.
+        // Keep `sub` as the former subject, so that a user who was first known by `sub` keeps their identity.
         let (subject, former_subject) = match wanted.person_claim.as_str() {
             "sub" => (subject, ""),
             other => (name(other).ok_or_else(|| TokenError::NoPerson(other.to_owned()))?, subject),
@@ -233,7 +233,7 @@ impl Claims {
             issuer: wanted.issuer.as_str().into(),
             subject: subject.to_owned(),
             former_subject: former_subject.to_owned(),
-            // An id that a revocation could not name is treated as absent.
+            // An id that is empty, or too long to be revoked, is treated as absent.
             token_id: self.text("jti").filter(|id| (1..=MAX_TOKEN_ID_BYTES).contains(&id.len())).map(Into::into),
             issued_s: issued_at(&wanted.issuer, issued_s, expires_s, now_us.div_euclid(1_000_000)),
             expires_s,
@@ -242,17 +242,17 @@ impl Claims {
         })
     }
 
-    /// Whether the claims say anything of operators.
+    /// Returns whether the operator claim is present, whatever its value.
     pub(crate) fn tells_operators(&self, rule: &OperatorRule) -> bool {
         rule.is_told(&self.0)
     }
 
-    /// Whether the claims say that their holder is an operator.
+    /// Returns whether the claims mark their holder as an operator.
     pub(crate) fn names_operator(&self, rule: &OperatorRule) -> bool {
         rule.holds(&self.0)
     }
 
-    /// Rejects tokens that were issued for another purpose than calls (RFC 8725, 3.12). `kind` is the header's `typ`.
+    /// Rejects tokens that were not issued for API calls (RFC 8725, 3.12). `kind` is the header's `typ`.
     pub(super) fn check_purpose(&self, kind: &str) -> Result<(), TokenError> {
         let kind = kind.to_ascii_lowercase();
         let kind = kind.strip_prefix("application/").unwrap_or(&kind);
@@ -260,7 +260,7 @@ impl Claims {
         if (kind.ends_with("+jwt") && !is_access) || self.get("events").is_some() {
             return Err(TokenError::OtherPurpose);
         }
-        // An ID token has the `nonce` of the browser that signed in. Keycloak's access tokens had it, too, before release 25.
+        // A `nonce` marks an ID token. However, Keycloak's access tokens also had a `nonce` before release 25.
         let is_access =
             is_access || self.text("typ") == Some("Bearer") || ["scope", "scp"].iter().any(|it| self.get(it).is_some());
         if self.get("nonce").is_some() && !is_access { Err(TokenError::OtherPurpose) } else { Ok(()) }
@@ -271,16 +271,17 @@ impl Claims {
         self.0.get(claim)
     }
 
-    /// A text, if there is one.
+    /// Returns the value of a claim, if it is a string.
     pub fn text(&self, claim: &str) -> Option<&str> {
         self.get(claim)?.as_str()
     }
 
-    /// A time claim, if present. An unreadable one is an error rather than ignored, since it restricts the token.
+    /// Returns a time claim, if present. A malformed value is an error and is not ignored, since the claim restricts
+    /// the token.
     fn time(&self, claim: &'static str) -> Result<Option<i64>, TokenError> {
         match self.0.get(claim) {
             None | Some(Value::Null) => Ok(None),
-            // A saturating cast: absurd times stay absurd.
+            // The cast saturates, so an out-of-range time does not wrap around to a valid time.
             Some(time) => match time.as_f64() {
                 Some(seconds) => Ok(Some(seconds as i64)),
                 None => Err(TokenError::Claim { claim, wanted: SECONDS }),
@@ -288,7 +289,7 @@ impl Claims {
         }
     }
 
-    /// Whether the token is for this audience, maybe among others.
+    /// Returns whether the `aud` claim contains this audience.
     fn is_for(&self, audience: &str) -> Result<bool, TokenError> {
         match self.0.get("aud") {
             Some(Value::String(one)) => Ok(one == audience),
@@ -300,16 +301,16 @@ impl Claims {
 
 const SECONDS: &str = "a number of seconds since 1970";
 
-/// Where Entra ID issues tokens: for everybody, for the United States' government, in China, and in its first version.
+/// The issuer prefixes of Entra ID: global, US government, China, and version 1.
 const ENTRA_ID: [&str; 4] = [
     "https://login.microsoftonline.com/",
     "https://login.microsoftonline.us/",
     "https://login.partner.microsoftonline.cn/",
     "https://sts.windows.net/",
 ];
-/// Entra ID dates its tokens back by so many seconds: `iat` and `nbf` lie that long before they are issued.
+/// Entra ID backdates `iat` and `nbf` by this many seconds.
 const DATED_BACK_S: i64 = 300;
-/// Its tokens are good for an hour or more from then on.
+/// The minimum lifetime of an Entra ID token, in seconds from its real issue time.
 const ENTRA_LIFE_S: i64 = 3_600;
 
 /// The token's real issue time, corrected for Entra ID's backdating. Revocations are compared with it.

@@ -11,7 +11,7 @@ use super::fetch::{Fetch, FetchError};
 /// The path of the metadata document, below the issuer's URL.
 const PLACE: &str = "/.well-known/openid-configuration";
 
-/// An issuer that can be asked.
+/// A client for an issuer's metadata and endpoints.
 #[derive(Clone)]
 pub struct Issuer {
     url: String,
@@ -25,11 +25,11 @@ pub struct Discovered {
     issuer: String,
     /// The endpoint to which browsers are redirected to sign in.
     pub(crate) authorization_endpoint: String,
-    /// Where codes are exchanged.
+    /// The endpoint at which authorisation codes are exchanged for tokens.
     pub(crate) token_endpoint: String,
-    /// Where its keys are.
+    /// The URL of the provider's key set.
     pub(crate) jwks_uri: String,
-    /// The `UserInfo` endpoint, which has further claims about a person.
+    /// The `UserInfo` endpoint, which has further claims about a user.
     #[serde(default)]
     pub(crate) userinfo_endpoint: Option<String>,
     /// The client authentication methods that the token endpoint accepts.
@@ -59,10 +59,10 @@ impl Issuer {
         Ok(found)
     }
 
-    /// Checks that the provider's name for itself, which its tokens carry, is the configured issuer.
+    /// Checks that the issuer in the provider's metadata, which its tokens also carry, is the configured issuer.
     ///
     /// # Errors
-    /// [`FetchError::OtherIssuer`], or the metadata cannot be read.
+    /// Fails with [`FetchError::OtherIssuer`] on a mismatch, or if the metadata cannot be read.
     pub(super) async fn check(&self) -> Result<(), FetchError> {
         #[derive(Deserialize)]
         struct Named {
@@ -85,7 +85,7 @@ impl Issuer {
         &self.url
     }
 
-    /// A URL of the issuer's.
+    /// Prepares a request to one of the issuer's URLs, using the issuer's CA certificates.
     pub(crate) fn fetch(&self, url: &str) -> Result<Fetch, FetchError> {
         Fetch::new(url, self.roots.as_deref(), self.transport.clone())
     }

@@ -22,7 +22,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
 /// The longest that a fetch may take.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Where Debian keeps the authorities that the machine trusts.
+/// The path of the system's CA bundle on Debian.
 const SYSTEM_ROOTS: &str = "/etc/ssl/certs/ca-certificates.crt";
 /// Some firewalls block requests without a `User-Agent`.
 const USER_AGENT: &str = concat!("hansard/", env!("CARGO_PKG_VERSION"));
@@ -30,55 +30,50 @@ const USER_AGENT: &str = concat!("hansard/", env!("CARGO_PKG_VERSION"));
 /// Why a key set cannot be fetched.
 #[derive(Debug, thiserror::Error)]
 pub enum FetchError {
-    /// The URL cannot be used.
+    /// The URL is invalid.
     #[error("{url:?} is not a valid http or https URL: {why}")]
     Url {
-        /// The URL.
         url: String,
-        /// Why.
         why: String,
     },
-    /// The authorities cannot be read.
+    /// The CA certificates cannot be read.
     #[error("cannot read the CA certificates in {path}: {why}; set `jwks_ca` to a PEM file")]
     Roots {
-        /// The file.
         path: PathBuf,
-        /// Why.
         why: String,
     },
-    /// The provider goes by another name than the settings have.
+    /// The provider reports a different issuer from the configured one.
     #[error("{url} reports the issuer {issuer:?}; if this is the right provider, set `issuer` to exactly that value")]
     OtherIssuer {
-        /// Where it says so.
+        /// The URL of the provider's metadata.
         url: String,
-        /// What it calls itself.
+        /// The issuer that the provider reports.
         issuer: String,
     },
-    /// The exchange failed.
+    /// The HTTP request failed.
     #[error("cannot fetch {url}: {why}")]
     Exchange {
-        /// The URL.
         url: String,
-        /// Why.
         why: String,
     },
 }
 
-/// A URL that can be fetched again and again.
+/// A parsed URL that can be fetched repeatedly.
 pub(crate) struct Fetch {
     url: String,
     host: String,
-    /// Host and port as the URL has them: providers build their issuer's name from that.
+    /// The host and port exactly as in the URL. Providers derive their issuer name from this `Host` header.
     authority: String,
     address: String,
     path: String,
-    /// The file of the authorities that a https URL's certificate must come from.
+    /// For an https URL, the file with the trusted CA certificates.
     roots: Option<PathBuf>,
     transport: Arc<dyn Transport>,
 }
 
 impl Fetch {
-    /// Reads the URL, and for https the authorities: those in `roots`, or the machine's.
+    /// Parses the URL. For https, also checks that the CA certificates can be read from `roots`, or else from the
+    /// system's bundle.
     pub(crate) fn new(url: &str, roots: Option<&Path>, transport: Arc<dyn Transport>) -> Result<Self, FetchError> {
         let wrong = |why: &str| FetchError::Url { url: url.to_owned(), why: why.to_owned() };
         let uri: Uri = url.parse().map_err(|error: http::uri::InvalidUri| wrong(&error.to_string()))?;
@@ -94,7 +89,7 @@ impl Fetch {
         }
         let address = format!("{host}:{}", uri.port_u16().unwrap_or(port));
         let path = uri.path_and_query().map_or_else(|| "/".to_owned(), ToString::to_string);
-        // A certificate names an address without the brackets that a URL has around it.
+        // Certificates list IPv6 addresses without the brackets that URLs use.
         let host = host.trim_matches(['[', ']']).to_owned();
         Ok(Self { url: url.to_owned(), host, authority, address, path, roots, transport })
     }
@@ -103,7 +98,7 @@ impl Fetch {
         &self.url
     }
 
-    /// Whether another URL is of the same server.
+    /// Returns whether another URL has the same scheme, host and port.
     pub(super) fn is_beside(&self, url: &str) -> bool {
         let server =
             |url: &str| url.parse::<Uri>().ok().and_then(|uri| Some((uri.scheme()?.clone(), uri.authority()?.clone())));
@@ -141,7 +136,7 @@ impl Fetch {
     }
 
     async fn ask(&self, request: Builder, body: Body) -> Result<(StatusCode, Vec<u8>), FetchError> {
-        // Read for each fetch, as authorities are renewed while routers run; fetches are rare.
+        // The CA file is read for each fetch, since it may be updated while the router runs. Fetches are rare.
         let tls = self.roots.as_deref().map(connector).transpose()?;
         let request = request.header(header::HOST, &self.authority).header(header::USER_AGENT, USER_AGENT);
         let request = request.header(header::ACCEPT, "application/json");
@@ -185,7 +180,7 @@ fn connector(roots: &Path) -> Result<TlsConnector, FetchError> {
     let failed = |why: String| FetchError::Roots { path: roots.to_owned(), why };
     let mut store = RootCertStore::empty();
     let pem = text::utf8(std::fs::read(roots).map_err(|error| failed(error.to_string()))?);
-    // Bundles hold some that cannot be read, or that this TLS library refuses; the others still count.
+    // Skip the certificates that cannot be parsed or that the TLS library refuses, which real bundles contain.
     store.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
     if store.is_empty() {
         return Err(failed("the file contains no certificates".to_owned()));
@@ -208,7 +203,7 @@ mod tests {
 
     use super::*;
 
-    /// Hands each connection's other end to a test.
+    /// A transport that hands the server end of each connection to the test.
     struct Wire(mpsc::UnboundedSender<(String, DuplexStream)>);
 
     impl Transport for Wire {
@@ -224,7 +219,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_server_hears_the_name_by_which_it_is_asked() {
+    async fn host_header_matches_the_url_authority() {
         for (url, authority, address) in [
             ("http://id.example/a?b=c", "id.example", "id.example:80"),
             ("http://id.example:80/", "id.example:80", "id.example:80"),

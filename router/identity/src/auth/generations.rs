@@ -1,4 +1,4 @@
-//! A bounded cache of two generations, each half of its size. An entry that is read moves to the younger one.
+//! A bounded cache with two generations, each of half the capacity. Reading an entry moves it to the young generation.
 
 use std::borrow::Borrow;
 use std::collections::HashMap;
@@ -12,7 +12,7 @@ pub(super) struct Generations<K, V> {
 }
 
 impl<K: Eq + Hash, V: Clone> Generations<K, V> {
-    /// Creates a cache of at most `most` entries.
+    /// Creates a cache of at most `capacity` entries.
     pub(super) fn new(most: usize) -> Self {
         Self { most, young: HashMap::new(), old: HashMap::new() }
     }
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_bounded_and_keeps_what_is_asked_for() {
+    fn cache_is_bounded_and_keeps_recently_read_entries() {
         let mut memory = Generations::new(1_000);
         memory.put(usize::MAX, "asked for");
         for number in 0..10_000 {

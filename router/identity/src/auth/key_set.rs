@@ -1,4 +1,4 @@
-//! A JSON Web Key Set as providers publish it, and which of its keys may have signed a token.
+//! Parses a provider's JSON Web Key Set, and selects the key with which to verify a token.
 
 use data_encoding::BASE64URL_NOPAD;
 use hansard_runtime::text;
@@ -12,15 +12,15 @@ use super::keys::KeysError;
 use super::signatures::{Fingerprint, Signatures, fingerprint};
 use super::token::{Unverified, algorithm};
 
-/// Bytes of the shortest RSA modulus that is taken: 2,048 bit, below which RFC 7518 forbids it.
+/// The minimum size of an RSA modulus, in bytes. RFC 7518 requires at least 2,048 bits.
 const RSA_BYTES: usize = 256;
 
-/// A key, and the algorithms that it may be used with. A token cannot choose another one.
+/// A key, and the algorithms that it may be used with. A token cannot choose any other algorithm.
 struct Key {
     id: Option<String>,
     algorithms: Vec<Algorithm>,
     key: DecodingKey,
-    /// Of all that the set says of the key, so that it stays the same when the set is loaded again.
+    /// A hash of the key's whole JWK, which stays the same when the set is reloaded.
     fingerprint: Fingerprint,
 }
 
@@ -32,7 +32,7 @@ impl KeySet {
     /// Parses a key set, and skips every key that is unusable. `origin` names its source in errors.
     ///
     /// # Errors
-    /// What is no key set, or has no key that can be used.
+    /// Fails if the input is not a key set, or has no usable key.
     pub fn read(origin: &str, bytes: &[u8]) -> Result<Self, KeysError> {
         #[derive(Deserialize)]
         struct Document {
@@ -49,22 +49,22 @@ impl KeySet {
         self.0.is_empty()
     }
 
-    /// The ids of its keys, as far as they have any.
+    /// Returns the ids of the keys that have an id.
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         self.0.iter().filter_map(|key| key.id.as_deref())
     }
 
-    /// Verifies a token and returns its claims. It uses the key that the token names, or, if the token or key has no
-    /// id, the only key that fits.
+    /// Verifies a token and returns its claims. Uses the key that the token names or, if the token or the key has no
+    /// id, the only matching key.
     ///
     /// # Errors
-    /// [`TokenError::Forged`] if the key that it names has not signed it, and [`TokenError::UnknownKey`] if its key may
-    /// be one that is not here.
+    /// Returns [`TokenError::Forged`] if the named key did not sign the token, and [`TokenError::UnknownKey`] if the
+    /// signing key may be missing from this set.
     pub fn verify(&self, token: &Unverified<'_>) -> Result<Claims, TokenError> {
         self.verify_by(token, |key| token.is_signed_by(&key.key))
     }
 
-    /// Like [`Self::verify`], but a signature that is `known` to be of the key is not verified again.
+    /// Like [`Self::verify`], but skips verifying a signature that the cache `known` has for the key.
     pub(super) fn verify_once(&self, token: &Unverified<'_>, known: &Signatures) -> Result<Claims, TokenError> {
         self.verify_by(token, |key| known.is_good(&key.fingerprint, token.text, || token.is_signed_by(&key.key)))
     }
@@ -106,7 +106,7 @@ fn usable(jwk: Value) -> Option<Key> {
     Some(Key { id: jwk.common.key_id, algorithms, key, fingerprint })
 }
 
-/// Whether it is for signatures: providers publish keys for encryption in the same set.
+/// Returns whether the key is for signatures. Providers publish encryption keys in the same set.
 fn signs(jwk: &Jwk) -> bool {
     let for_signatures = jwk.common.public_key_use.as_ref().is_none_or(|usage| *usage == PublicKeyUse::Signature);
     let may = |operation: &KeyOperations| matches!(operation, KeyOperations::Verify | KeyOperations::Sign);
@@ -116,6 +116,6 @@ fn signs(jwk: &Jwk) -> bool {
 fn is_long(modulus: &str) -> bool {
     let bytes = BASE64URL_NOPAD.decode(modulus.as_bytes()).unwrap_or_default();
     let zeros = bytes.iter().take_while(|byte| **byte == 0).count();
-    // Its highest bit is set, as that of a modulus of full length is.
+    // A modulus of exactly the minimum size must have its highest bit set to be a full 2,048 bits.
     bytes.len() - zeros > RSA_BYTES || (bytes.len() - zeros == RSA_BYTES && bytes[zeros] >= 0x80)
 }

@@ -22,43 +22,40 @@ use super::key_set::KeySet;
 use super::signatures::Signatures;
 use super::token::Unverified;
 
-/// Why keys cannot be had.
+/// Why keys cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum KeysError {
     /// The file cannot be read.
     #[error("cannot read the key set {path}: {source}")]
     Read {
-        /// The file.
         path: PathBuf,
-        /// Why.
         source: std::io::Error,
     },
-    /// It is no JWKS.
+    /// The document is not a JWKS.
     #[error("{origin} is not a valid JSON Web Key Set: {source}")]
     Format {
-        /// Where it is from.
+        /// The document's path or URL.
         origin: String,
-        /// Why.
         source: serde_json::Error,
     },
-    /// There is no key in it that can be used.
+    /// The key set has no usable key.
     #[error(
         "{0} has no usable key: expected a signing key of type RSA (at least 2,048 bits), P-256 or P-384 (EC), or \
          Ed25519 (OKP)"
     )]
     Empty(String),
-    /// It cannot be fetched.
+    /// The key set cannot be fetched.
     #[error(transparent)]
     Fetch(#[from] FetchError),
 }
 
-/// The keys in a file.
+/// Reads a key set from a file.
 pub(super) fn read_file(path: &Path) -> Result<KeySet, KeysError> {
     let bytes = std::fs::read(path).map_err(|source| KeysError::Read { path: path.to_owned(), source })?;
     KeySet::read(&path.display().to_string(), &bytes)
 }
 
-/// Where keys are from.
+/// The source of the keys.
 pub(super) enum Source {
     File(PathBuf),
     Url(Fetch),
@@ -74,9 +71,9 @@ pub(super) struct Keys {
     signatures: Signatures,
     /// When the last attempt to load the keys ended, successful or not.
     asked: tokio::sync::Mutex<Option<Instant>>,
-    /// Bounds, for each client host, the requests that wait for a reload.
+    /// Limits the requests per client host that wait for a reload.
     askers: Shares<String>,
-    /// The issuer to check the `issuer` setting against, where the keys do not come from discovery.
+    /// The provider whose metadata is compared with the `issuer` setting, if the keys do not come from discovery.
     issuer: Option<Issuer>,
     /// Whether the nodes have been asked for their copy of the keys, successfully or not.
     nodes_asked: AtomicBool,
@@ -90,7 +87,7 @@ struct CachedKeys {
     set: Arc<KeySet>,
     /// The key set as it was received.
     text: Bytes,
-    /// When it was received, in microseconds since 1970.
+    /// When the key set was fetched, in Unix microseconds.
     told_us: i64,
 }
 
@@ -141,8 +138,8 @@ impl Keys {
         self.load(&mut asked).await
     }
 
-    /// Loads keys again from time to time, for ever. Failures leave the keys as they are, for as long as they are
-    /// trusted.
+    /// Reloads the keys periodically, and never returns. After a failure, the current keys stay in use for as long as
+    /// they are trusted.
     pub(super) async fn keep(&self) {
         let interval = match self.source {
             Source::File(_) => JWKS_FILE_INTERVAL,
@@ -175,7 +172,7 @@ impl Keys {
         self.metrics.issuer_wrong.set(i64::from(wrong.is_some()));
     }
 
-    /// The name under which routers share these keys through the nodes; `None` if they are not shared.
+    /// Returns the name under which routers share these keys through the nodes, or `None` if they are not shared.
     fn origin(&self) -> Option<&str> {
         match &self.source {
             Source::Url(fetch) => Some(fetch.url()),
@@ -209,8 +206,8 @@ impl Keys {
         self.nodes_asked.store(true, Ordering::Relaxed);
     }
 
-    /// Whether readiness need not wait for keys: they are loaded, are not fetched, or the nodes have been asked for
-    /// their copy.
+    /// Returns whether the router can become ready without waiting for keys: they are loaded, they do not come from a
+    /// provider, or the nodes have been asked for their copy.
     pub(super) fn are_settled(&self) -> bool {
         self.origin().is_none() || self.nodes_asked.load(Ordering::Relaxed) || !self.trusted().is_empty()
     }
@@ -222,13 +219,13 @@ impl Keys {
         (told_us != 0).then(|| self.clock.now_us().saturating_sub(told_us) as f64 / 1e6)
     }
 
-    /// Lets the next unknown key ask the source at once.
+    /// Resets the reload rate limit, so that the next unknown key triggers a reload at once.
     #[cfg(test)]
     pub(super) async fn forget_when_asked(&self) {
         *self.asked.lock().await = None;
     }
 
-    /// Loads keys again unless that was tried within `pause`.
+    /// Reloads the keys, unless the last attempt was less than `pause` ago.
     async fn renew(&self, pause: Duration) {
         let mut asked = self.asked.lock().await;
         if asked.is_some_and(|at| at.elapsed() < pause) {
@@ -241,7 +238,7 @@ impl Keys {
 
     async fn load(&self, asked: &mut Option<Instant>) -> Result<(), KeysError> {
         let done = self.read().await;
-        // Measured from the end of the attempt, so that a source that fails slowly is not asked continuously.
+        // Measured from the end of the attempt, so that a source that fails slowly is not polled continuously.
         *asked = Some(Instant::now());
         match done {
             Ok((set, text)) => {
@@ -275,7 +272,7 @@ impl Keys {
         Ok((KeySet::read(fetch.url(), &text)?, text))
     }
 
-    /// The keys; an empty set if they were last loaded so long ago that they may have been withdrawn.
+    /// Returns the keys, or an empty set if they were last loaded so long ago that they may have been withdrawn.
     fn trusted(&self) -> Arc<KeySet> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
         let age_us = self.clock.now_us().saturating_sub(known.told_us);

@@ -1,4 +1,4 @@
-//! Authentication: verifies a token, and finds the person who holds it. No token and no claim of one is ever logged.
+//! Authentication: verifies a token, and resolves the user who holds it. Tokens and their claims are never logged.
 
 mod claims;
 mod discovery;
@@ -52,20 +52,20 @@ use own_tokens::OwnTokens;
 use person_cache::{CachedPerson, PersonCache};
 use signatures::Signatures;
 
-/// The age in seconds at which the note of a provider's operator claim is refreshed: half of its validity.
+/// The age, in seconds, at which a stored operator claim from the provider is refreshed. This is half of its validity.
 const CLAIM_NOTED_S: i64 = 30 * 24 * 3_600;
 /// The timeout for exchanging keys with the nodes, and the interval of the check for new links or keys.
 const SHARE_KEYS: Duration = Duration::from_secs(3);
 const SHARE_ROUND: Duration = Duration::from_millis(250);
-/// How long a router goes without checking the note of an operator claim, in seconds.
+/// The maximum interval between a router's checks of a stored operator claim, in seconds.
 const CLAIM_CHECKED_S: i64 = 24 * 3_600;
-/// A placeholder id for an operator whose real id cannot be looked up. No person has it.
+/// A placeholder id for an operator whose real id cannot be looked up. No user has this id.
 const SOMEBODY: PersonId = PersonId::from_bytes([0xff; 16]);
 
 /// Checks the key file, or the CA file used to fetch keys, without any network request.
 ///
 /// # Errors
-/// When a router would not start with them.
+/// Fails if a router would not start with these files.
 pub fn check_keys(config: &RouterConfig) -> Result<(), KeysError> {
     match source(config, Arc::new(TcpTransport))? {
         Source::File(path) => keys::read_file(&path).map(drop),
@@ -95,26 +95,26 @@ pub enum Presented {
     Own(own_tokens::Token),
 }
 
-/// Checks tokens and finds out who holds them.
+/// Checks tokens and resolves their holders.
 pub struct Auth {
     keys: Keys,
     wanted: TokenRules,
-    /// One copy for all principals.
+    /// The issuer's name, shared by all principals.
     issuer: Arc<str>,
     people: PersonCache,
     own: OwnTokens,
     directory: Arc<Directory>,
     clock: Arc<dyn Clock>,
     metrics: Arc<Metrics>,
-    /// This router's zone; people from outside may sign in only at routers in the DMZ.
+    /// This router's zone. External users may sign in only at routers in the DMZ.
     zone: Zone,
 }
 
 impl Auth {
-    /// Loads the keys; a URL that does not answer yet is asked again later.
+    /// Loads the keys. An unreachable URL is retried later.
     ///
     /// # Errors
-    /// When the file or the URL cannot be used.
+    /// Fails if the key file is unusable, or if the URL or its CA file is invalid.
     pub async fn new(
         config: &RouterConfig,
         directory: Arc<Directory>,
@@ -151,7 +151,7 @@ impl Auth {
         &self.issuer
     }
 
-    /// Renews the keys, for ever.
+    /// Reloads the keys and shares them with the nodes. Never returns.
     pub async fn keep_keys_fresh(&self, upstream: &Upstream) {
         tokio::join!(self.keys.keep(), self.share_keys(upstream));
     }
@@ -171,7 +171,8 @@ impl Auth {
                 if answered {
                     shared = Some(now);
                 } else {
-                    // While the provider is away, a router that has started has no other source of keys.
+                    // Retry, since the nodes are a newly started router's only source of keys while the provider is
+                    // unreachable.
                     tokio::time::sleep(SHARE_KEYS).await;
                 }
             }
@@ -179,10 +180,10 @@ impl Auth {
         }
     }
 
-    /// Whether people can come in, as far as that depends on the identity provider's keys.
+    /// The readiness check for the identity provider's keys.
     ///
     /// # Errors
-    /// A description of what the router is waiting for.
+    /// Returns a description of what the router is waiting for.
     pub fn check_settled(&self) -> Result<(), String> {
         let waits = "no identity provider keys yet; requesting cached keys from the nodes";
         if let Some(age_s) = self.keys.age_s() {
@@ -191,10 +192,10 @@ impl Auth {
         if self.keys.are_settled() { Ok(()) } else { Err(waits.to_owned()) }
     }
 
-    /// Checks a token that came from `host`. May take as long as the keys' source does.
+    /// Checks a token that came from `host`. May take as long as a reload of the keys.
     ///
     /// # Errors
-    /// `UNAUTHENTICATED` with the reason, or `UNAVAILABLE` when nobody can be admitted now.
+    /// Returns `UNAUTHENTICATED` with the reason, or `UNAVAILABLE` if no client can be admitted at present.
     pub async fn check(&self, token: &str, host: &str) -> Result<Presented, Status> {
         self.directory.check_fresh()?;
         let presented = match self.own.present(token, host).await {
@@ -204,16 +205,16 @@ impl Auth {
         presented.map_err(|error| self.rejected(error))
     }
 
-    /// Finds out who holds a token that was checked.
+    /// Resolves the holder of a checked token.
     ///
     /// # Errors
-    /// As [`Auth::check`], or `PERSON_INACTIVE`.
+    /// See [`Auth::check`]. Also fails with `PERSON_INACTIVE`.
     pub async fn identify(&self, presented: Presented, upstream: &Upstream) -> Result<Principal, Status> {
         let checked = match presented {
             Presented::Own(token) => return self.identify_own(token, upstream).await,
             Presented::Signed(checked) => checked,
         };
-        // Whoever brings a token that the provider has issued since then is signing in.
+        // In an isolated office, a token issued after the sign-in deadline counts as a new sign-in, and is refused.
         let issued_us = checked.issued_s.saturating_mul(1_000_000);
         if self.directory.alone().is_some_and(|alone| issued_us > alone.sign_in_until_us) {
             return Err(status::sign_in_over());
@@ -228,7 +229,7 @@ impl Auth {
             token_id: checked.token_id,
             issued_s: checked.issued_s,
             expires_s: checked.expires_s,
-            // Some providers give everybody the scopes that they ask for, so this one counts for operators alone.
+            // Some providers grant any scope that a client requests, so `trunk` is honoured only for operators.
             scopes: Scopes { trunk: checked.trunk && operator, ..Scopes::ALL },
             notice: known.notice,
             program: true,
@@ -239,7 +240,7 @@ impl Auth {
         Ok(principal)
     }
 
-    /// Who holds a token that the cluster itself knows.
+    /// Resolves the holder of a token that the cluster itself issued.
     async fn identify_own(&self, token: own_tokens::Token, upstream: &Upstream) -> Result<Principal, Status> {
         let now_s = self.clock.now_us().div_euclid(1_000_000);
         let newest = |person| self.directory.person_revoked(person).1;
@@ -257,7 +258,7 @@ impl Auth {
             person: holder.person,
             epoch: holder.epoch.max(newest(holder.person)),
             operator: scopes.operate && (has_role(account) || (has_role(&held.credential.attributes) && !denied)),
-            // Subjects that this person names in requests are those of the company's issuer.
+            // Subjects that this user names in requests belong to the company's issuer.
             issuer: self.issuer.clone(),
             token_id: Some(held.id.to_string().into()),
             // The same clock dates credentials and revocations, so the leeway for clock skew is cancelled out.
@@ -277,10 +278,10 @@ impl Auth {
 
     /// Admits an operator to inspect the cluster while revocations are stale and everyone else is refused.
     ///
-    /// The token must be valid and not known to be revoked. The principal gets no more rights than an ordinary person.
+    /// The token must be valid and not known to be revoked. The principal gets no more rights than an ordinary user.
     ///
     /// # Errors
-    /// As [`Auth::check`].
+    /// See [`Auth::check`].
     pub async fn onlooker(&self, token: &str, host: &str) -> Result<Principal, Status> {
         if self.own.present(token, host).await.is_some() {
             // Only the cluster can resolve its own tokens, so they need a fresh directory.
@@ -310,10 +311,11 @@ impl Auth {
         Ok(principal)
     }
 
-    /// Whether a principal's token has been revoked; `not_before_s` is what meta said at login.
+    /// Checks that a principal's token has not been revoked. `not_before_s` is the cutoff that `meta` reported at
+    /// login.
     ///
     /// # Errors
-    /// [`TokenError::Revoked`].
+    /// Returns [`TokenError::Revoked`] or [`TokenError::RevokedUntil`].
     pub fn check_revoked(&self, principal: &Principal, not_before_s: i64) -> Result<(), TokenError> {
         let (of_person_s, epoch) = self.directory.person_revoked(principal.person);
         // The issuer's clock may be ahead, so a token from before the revocation may be dated slightly after it.
@@ -330,16 +332,16 @@ impl Auth {
         if by_id || by_person { Err(TokenError::Revoked) } else { Ok(()) }
     }
 
-    /// Verifies a token's signature and returns its claims, without checking its purpose. `host` is the client's.
+    /// Verifies a token's signature and returns its claims, without checking its purpose. `host` is the client's host.
     ///
     /// # Errors
-    /// When it is no token, or of another key.
+    /// Fails if the token is malformed, or is not signed by a trusted key.
     pub(crate) async fn signed(&self, token: &str, host: &str) -> Result<Claims, TokenError> {
         self.keys.verify(&Unverified::read(token)?, host).await
     }
 
-    /// Like [`Self::signed`], for a token that may be opaque or from another issuer. Such a token yields `None`, and
-    /// triggers no reload of keys.
+    /// Like [`Self::verify_signature`], for a token that may be opaque or from another issuer. Such a token yields
+    /// `None`, and triggers no reload of keys.
     pub(crate) async fn signed_by(&self, issuer: &str, token: &str) -> Option<Claims> {
         let unverified = Unverified::read(token).ok()?;
         if unverified.claims().ok()?.text("iss") != Some(issuer) {
@@ -359,7 +361,7 @@ impl Auth {
     async fn resolve(&self, checked: &Checked, upstream: &Upstream) -> Result<CachedPerson, Status> {
         let newest = |person| self.directory.person_revoked(person).1;
         let known = self.people.get(&checked.subject);
-        // Skip the cache if the person's tokens were revoked since: they may have left, or have another role.
+        // Skip the cache if the user's tokens were revoked since: the user may have left, or have another role.
         if let Some(known) = known.filter(|known| known.epoch >= newest(known.person)) {
             let now_s = self.clock.now_us().div_euclid(1_000_000);
             if !checked.operator || known.operator || known.denied || known.told_s > now_s - CLAIM_CHECKED_S {
@@ -400,8 +402,8 @@ impl Auth {
         Ok(CachedPerson { person, epoch, not_before_s: view.not_before_s, operator, denied, notice, told_s })
     }
 
-    /// Records, once a month, that the identity provider names this person an operator, so that no other operator can
-    /// lock them out alone.
+    /// Records, at most once a month, that the identity provider makes this user an operator, so that a single other
+    /// operator cannot lock the user out.
     async fn note_claim(&self, holder: &Holder, noted_s: i64, upstream: &Upstream) {
         let now_s = self.clock.now_us().div_euclid(1_000_000);
         if noted_s > now_s - CLAIM_NOTED_S {
@@ -419,7 +421,7 @@ impl Auth {
             content: note.content(),
         });
         let who = Principal { operator: true, ..holder.principal() };
-        // A cluster that cannot record this yet still admits the person.
+        // A cluster that cannot record the claim yet still admits the user.
         if let Err(status) = upstream.call(Some(&who), Target::Meta, call).await {
             tracing::debug!(
                 message = status.message,

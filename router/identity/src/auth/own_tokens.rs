@@ -1,4 +1,4 @@
-//! Tokens that the cluster itself has issued: to people, to bots, and to the pages of signed-in browsers.
+//! Tokens that the cluster itself has issued: to users, to bots, and to the web pages of signed-in browsers.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -14,10 +14,10 @@ use super::TokenError;
 use super::generations::Generations;
 use crate::accounts::{HeldCredential, PageToken, Secret, credential};
 
-/// A token of the cluster's own, on its way to be looked up.
+/// A parsed cluster-issued token that has not been looked up yet.
 pub struct Token {
     what: What,
-    /// Limits concurrent lookups per address, since anyone can invent a token and each unknown one costs a call to a
+    /// Limits concurrent lookups per address, since anyone can invent a token, and each unknown token costs a call to a
     /// node.
     _place: Option<Share>,
 }
@@ -27,7 +27,7 @@ enum What {
     Page(PageToken),
 }
 
-/// A credential, and when it was fetched from a node, in seconds since 1970.
+/// A credential, and when it was fetched from a node, in Unix seconds.
 type CachedCredential = (Arc<HeldCredential>, i64);
 
 /// Checks the cluster's own tokens, with a cache of their credentials.
@@ -39,14 +39,14 @@ pub(super) struct OwnTokens {
 }
 
 impl OwnTokens {
-    /// Remembers at most `most` credentials.
+    /// Creates a cache of at most `capacity` credentials.
     pub(super) fn new(most: usize) -> Self {
         let known = Mutex::new(Generations::new(most));
         Self { known, askers: Shares::new(UNKNOWN_KEYS_PER_ADDRESS) }
     }
 
-    /// Parses a token; `None` if it is not in the cluster's own format. An uncached token waits for a lookup slot of
-    /// its `host` instead of failing, since many people may reconnect at once through one proxy.
+    /// Parses a token, or returns `None` if it is not in the cluster's own format. An uncached token waits for a lookup
+    /// slot of its `host` instead of failing, since many users may reconnect at once through one proxy.
     pub(super) async fn present(&self, text: &str, host: &str) -> Option<Result<Token, TokenError>> {
         let what = Secret::read(text).map(What::Secret).or_else(|| PageToken::read(text).map(What::Page))?;
         let token = Token { what, _place: None };
@@ -57,7 +57,7 @@ impl OwnTokens {
         Some(place.map(|place| Token { _place: Some(place), ..token }).ok_or(TokenError::TooManyUnknown))
     }
 
-    /// Looks up a token's credential. `newest` gives a person's highest epoch known to this router.
+    /// Looks up a token's credential. `newest` returns a user's highest epoch known to this router.
     pub(super) async fn find(
         &self,
         token: &Token,
@@ -97,10 +97,10 @@ impl Token {
         }
     }
 
-    /// Verifies the token against its credential, and returns its expiry in seconds since 1970.
+    /// Verifies the token against its credential, and returns its expiry in Unix seconds.
     ///
     /// # Errors
-    /// It is not of this credential, or has ended.
+    /// Fails if the token does not belong to this credential, or has expired.
     pub(super) fn check(&self, held: &HeldCredential, now_s: i64) -> Result<i64, TokenError> {
         let (credential, ends_s) = (&held.credential, held.credential.expires_s());
         let (good, expires_s) = match &self.what {
@@ -139,17 +139,17 @@ mod tests {
     }
 
     async fn presented(text: &str) -> Token {
-        let Some(Ok(token)) = OwnTokens::new(8).present(text, "here").await else { panic!("{text} is one") };
+        let Some(Ok(token)) = OwnTokens::new(8).present(text, "here").await else { panic!("{text} should parse as a token") };
         token
     }
 
     #[tokio::test]
-    async fn a_token_is_good_for_what_it_is_of_and_until_its_end() {
+    async fn token_is_valid_only_for_its_credential_until_expiry() {
         let (secret, other) = (Secret::draw(&OsEntropy), Secret::draw(&OsEntropy));
         let (browser, script) = (held(&secret, CredentialKind::Browser), held(&secret, CredentialKind::Token));
         let token = presented(&secret.text()).await;
         assert_eq!((token.check(&script, 999), token.check(&script, 1_000)), (Ok(1_000), Err(TokenError::Expired)));
-        // What is in a cookie is no token, and an invitation lets nobody in by itself.
+        // Neither a cookie's secret nor an invitation's secret is accepted as a token.
         assert_eq!(token.check(&browser, 0), Err(TokenError::Unknown));
         assert_eq!(token.check(&held(&secret, CredentialKind::Invitation), 0), Err(TokenError::Unknown));
         assert_eq!(presented(&other.text()).await.check(&script, 0), Err(TokenError::Unknown));
@@ -158,9 +158,9 @@ mod tests {
         assert_eq!(
             presented(&secret.page_token(5_000)).await.check(&browser, 0),
             Ok(1_000),
-            "not longer than its session"
+            "a page token expires with its session at the latest"
         );
         assert_eq!(page.check(&held(&other, CredentialKind::Browser), 0), Err(TokenError::Unknown));
-        assert!(OwnTokens::new(8).present("eyJ.a.b", "here").await.is_none(), "others are read elsewhere");
+        assert!(OwnTokens::new(8).present("eyJ.a.b", "here").await.is_none(), "a JWT is not a cluster-issued token");
     }
 }

@@ -1,4 +1,4 @@
-//! A cache of recently resolved people, so that a reconnect storm does not reach the meta group.
+//! A cache of recently resolved users, so that a reconnect storm does not reach the `meta` group.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -6,7 +6,7 @@ use hansard_domain::PersonId;
 
 use super::generations::Generations;
 
-/// A person as `meta` last reported them.
+/// A user as `meta` last reported them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct CachedPerson {
     pub(super) person: PersonId,
@@ -14,20 +14,20 @@ pub(super) struct CachedPerson {
     pub(super) not_before_s: i64,
     /// The account has the operator role.
     pub(super) operator: bool,
-    /// Two people have removed the operator role, so the token's claim to it is ignored.
+    /// Two operators have removed the user's operator role, so a token's claim to that role is ignored.
     pub(super) denied: bool,
-    /// The newest notice that the person has accepted.
+    /// The newest notice version that the user has accepted.
     pub(super) notice: u64,
-    /// When this was fetched from meta, in seconds UTC.
+    /// When this entry was fetched from `meta`, in Unix seconds.
     pub(super) told_s: i64,
 }
 
-/// People by subject. A router takes the tokens of one issuer.
+/// Users by subject. The subject is a sufficient key, since a router accepts tokens from only one issuer.
 #[derive(Debug)]
 pub(super) struct PersonCache(Mutex<Generations<Box<str>, CachedPerson>>);
 
 impl PersonCache {
-    /// Creates a cache of at most `most` people.
+    /// Creates a cache of at most `capacity` users.
     pub(super) fn new(most: usize) -> Self {
         Self(Mutex::new(Generations::new(most)))
     }

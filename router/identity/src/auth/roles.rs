@@ -1,4 +1,4 @@
-//! Decides whether a token is an operator's, by a claim that every provider writes in its own way.
+//! Decides whether a token belongs to an operator, based on a claim whose format differs between providers.
 
 use serde_json::{Map, Value};
 
@@ -21,8 +21,8 @@ impl OperatorRule {
         find(claims, &self.claim).is_some()
     }
 
-    /// Whether the holder of these claims is an operator. A claim that is missing, or of a form that is not known,
-    /// makes none.
+    /// Returns whether the holder of these claims is an operator. A missing claim, or a claim in an unknown format,
+    /// gives false.
     pub(super) fn holds(&self, claims: &Map<String, Value>) -> bool {
         let Some((name, found)) = find(claims, &self.claim) else { return false };
         let wanted = |value: &str| self.values.iter().any(|operator| operator == value);
@@ -34,7 +34,7 @@ impl OperatorRule {
     }
 }
 
-/// A single value: a text, or as SCIM has it (RFC 7643), an object with a `value`.
+/// Extracts a single value: a string, or an object with a `value` field as in SCIM (RFC 7643).
 fn value(value: &Value) -> Option<&str> {
     value.as_str().or_else(|| value.get("value")?.as_str())
 }
@@ -57,7 +57,7 @@ mod tests {
 
     // Promise tokens-are-checked.
     #[test]
-    fn operators_are_told_in_the_ways_of_all_providers() {
+    fn operator_claim_is_recognised_in_all_provider_formats() {
         let cases = [
             ("roles", json!({"roles": ["staff", "operator"]}), true),
             ("roles", json!({"roles": "operator"}), true),

@@ -17,14 +17,14 @@ use super::*;
 
 const NOW_S: i64 = 1_800_000_000;
 
-/// Signs bytes as an algorithm does.
+/// A function that signs bytes with one algorithm.
 type Sign = Box<dyn Fn(&[u8]) -> Vec<u8>>;
 
 struct Signer {
     sign: Sign,
     alg: &'static str,
     kid: &'static str,
-    /// With nothing but the key's type, parameters and id.
+    /// The public JWK, with only the key's type, parameters and id.
     public: Value,
 }
 
@@ -87,7 +87,7 @@ fn claims() -> Value {
            "roles": ["operator"]})
 }
 
-/// The claims with others in their place; `"-"` takes one out.
+/// Returns the default claims with these overrides. The value `"-"` removes a claim.
 fn with(change: &Value) -> Value {
     let mut claims = claims();
     for (key, value) in change.as_object().unwrap() {
@@ -107,7 +107,7 @@ struct Checks {
 }
 
 impl Checks {
-    /// By these keys, in a file.
+    /// Creates an `Auth` that reads these keys from a file.
     async fn by(keys: Value) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("jwks.json");
@@ -119,7 +119,7 @@ impl Checks {
         .unwrap();
         let (clock, metrics) = (Arc::new(ManualClock::new(NOW_S * 1_000_000)), Metrics::new(&Registry::new()));
         let transport = Arc::new(TcpTransport);
-        // The directory's clock is so late that nothing that a test dates is yet to come.
+        // The directory's clock is far in the future, so it never caps a revocation time that a test uses.
         let directory = Arc::new(Directory::new(Arc::new(ManualClock::new(i64::MAX / 2))));
         let auth = Auth::new(&config, directory, transport, clock.clone(), Arc::new(metrics)).await.unwrap();
         Self { auth, clock, dir }
@@ -129,7 +129,7 @@ impl Checks {
         self.auth.verify(token, "here").await.err()
     }
 
-    /// Puts others into the file, with the same time of change, and has it looked at.
+    /// Overwrites the key file without changing its modification time, and allows an immediate reload.
     async fn change(&self, text: &str) {
         let path = self.dir.path().join("jwks.json");
         let changed = std::fs::metadata(&path).unwrap().modified().unwrap();
@@ -142,7 +142,7 @@ impl Checks {
 // Promise tokens-are-checked: Tokens of the usual identity providers are checked by a key set: RSA, ECDSA and Ed25519
 // keys as they publish them, with or without `alg` and `kid`.
 #[tokio::test]
-async fn what_providers_sign_with_is_taken_by_the_type_of_the_key() {
+async fn rsa_ecdsa_and_ed25519_tokens_are_accepted() {
     let signers = [
         Signer::rsa("RS256", "rs"),
         Signer::rsa("PS256", "ps"),
@@ -171,7 +171,7 @@ async fn what_providers_sign_with_is_taken_by_the_type_of_the_key() {
 
 // Promise tokens-are-checked.
 #[tokio::test]
-async fn keys_for_encryption_and_short_ones_and_odd_ones_are_passed_over() {
+async fn encryption_short_and_malformed_keys_are_skipped() {
     let (good, enc, ops, oaep) = (
         Signer::ed25519("good"),
         Signer::rsa("RS256", "enc"),
@@ -196,7 +196,7 @@ async fn keys_for_encryption_and_short_ones_and_odd_ones_are_passed_over() {
     ];
     let keys = odd.iter().cloned().chain([good.public.clone()]).collect::<Vec<_>>();
     let checks = Checks::by(keys.into()).await;
-    assert!(checks.auth.verify(&good.sign(&claims()), "here").await.is_ok(), "odd keys do not spoil the set");
+    assert!(checks.auth.verify(&good.sign(&claims()), "here").await.is_ok(), "unusable keys do not invalidate the set");
     for signer in [&enc, &ops, &oaep] {
         assert_eq!(checks.error(&signer.sign(&claims())).await, Some(TokenError::UnknownKey), "{}", signer.kid);
     }
@@ -206,7 +206,7 @@ async fn keys_for_encryption_and_short_ones_and_odd_ones_are_passed_over() {
 
 // Promise tokens-are-checked.
 #[tokio::test]
-async fn a_key_without_an_id_is_used_where_it_alone_fits() {
+async fn key_without_id_is_used_only_if_unambiguous() {
     let (rsa, es, ed) = (Signer::rsa("RS256", "a"), Signer::ecdsa("ES256", "b"), Signer::ed25519("c"));
     let nameless = |signer: &Signer| {
         let mut key = signer.public.clone();
@@ -219,17 +219,17 @@ async fn a_key_without_an_id_is_used_where_it_alone_fits() {
         assert!(checks.auth.verify(&token, "here").await.is_ok());
     }
     let another = Signer::rsa("RS256", "a");
-    assert_eq!(checks.error(&bare(&another)).await, Some(TokenError::UnknownKey), "its key may be a new one");
-    // The provider changes its only key: found, though neither key nor token has an id.
+    assert_eq!(checks.error(&bare(&another)).await, Some(TokenError::UnknownKey), "the signing key may be new");
+    // The provider rotates its only key. The new key is found, although neither it nor the token has an id.
     checks.change(&json!({"keys": [nameless(&another)]}).to_string()).await;
     assert!(checks.auth.verify(&bare(&another), "here").await.is_ok());
     let checks = Checks::by(json!([nameless(&rsa), nameless(&another)])).await;
-    assert_eq!(checks.error(&bare(&rsa)).await, Some(TokenError::UnknownKey), "two fit");
+    assert_eq!(checks.error(&bare(&rsa)).await, Some(TokenError::UnknownKey), "two keys match");
 }
 
 // Promise tokens-are-checked.
 #[tokio::test]
-async fn claims_that_everybody_needs_must_hold_and_errors_name_them() {
+async fn invalid_required_claim_is_rejected_with_a_specific_error() {
     let signer = Signer::ed25519("ed");
     let checks = Checks::by(json!([signer.public])).await;
     let cases = [
@@ -254,13 +254,13 @@ async fn claims_that_everybody_needs_must_hold_and_errors_name_them() {
         assert!(error.contains(wanted), "{change}: {error}");
     }
     let early = with(&json!({"nbf": NOW_S + 5}));
-    assert!(checks.auth.verify(&signer.sign(&early), "here").await.is_ok(), "clocks differ a little");
+    assert!(checks.auth.verify(&signer.sign(&early), "here").await.is_ok(), "a small clock skew is tolerated");
 }
 
-// Promise tokens-are-checked: A token's claims bar nobody who does not need them, and mark operators in the provider's
-// own way.
+// Promise tokens-are-checked: A malformed optional claim does not reject a token, and operators are recognised in each
+// provider's format.
 #[tokio::test]
-async fn a_claim_that_matters_to_few_bars_nobody() {
+async fn malformed_optional_claim_does_not_reject_the_token() {
     let signer = Signer::ed25519("ed");
     let checks = Checks::by(json!([signer.public])).await;
     let odd =
@@ -279,7 +279,7 @@ async fn a_claim_that_matters_to_few_bars_nobody() {
 }
 
 #[tokio::test]
-async fn forgeries_are_seen() {
+async fn forged_and_malformed_tokens_are_rejected() {
     let (signer, other) = (Signer::ed25519("ed"), Signer::ed25519("ed"));
     let rsa = Signer::rsa("RS256", "rsa");
     let checks = Checks::by(json!([signer.public, rsa.public])).await;
@@ -298,7 +298,7 @@ async fn forgeries_are_seen() {
         let token = signer.sign_under(&json!({"alg": alg, "kid": "ed"}), &claims());
         assert_eq!(checks.error(&token).await, Some(TokenError::Algorithm), "{alg}");
     }
-    // An HMAC by the public key as its secret, under the name of a public-key algorithm.
+    // Algorithm confusion: an HMAC keyed with the public key, in a token whose header names a public-key algorithm.
     let secret = serde_json::to_vec(&rsa.public).unwrap();
     let hmac = jsonwebtoken::crypto::sign(
         format!("{}.{}", parts[0], parts[1]).as_bytes(),
@@ -311,14 +311,14 @@ async fn forgeries_are_seen() {
     assert_eq!(checks.error(&critical).await, Some(TokenError::Critical));
 }
 
-// Promise tokens-are-checked: Keys and certificates are what their files hold, whatever the files' times say; keys that
-// are not confirmed are forgotten after a day.
+// Promise tokens-are-checked: Keys and certificates are reloaded by content, regardless of file modification times.
+// Keys that cannot be reloaded expire after a day.
 #[tokio::test]
-async fn new_keys_are_found_by_what_the_file_holds_whatever_its_time_says() {
+async fn key_file_is_reloaded_despite_unchanged_modification_time() {
     let (old, new) = (Signer::ed25519("old"), Signer::ed25519("new"));
     let checks = Checks::by(json!([old.public])).await;
     assert_eq!(checks.error(&new.sign(&claims())).await, Some(TokenError::UnknownKey));
-    // Of the same length and time.
+    // The new file has the same length and modification time.
     checks.change(&json!({"keys": [new.public]}).to_string()).await;
     assert!(checks.auth.verify(&new.sign(&claims()), "here").await.is_ok());
     checks.change("half a fi").await;
@@ -331,7 +331,7 @@ async fn new_keys_are_found_by_what_the_file_holds_whatever_its_time_says() {
 
 // Promise tokens-are-checked.
 #[tokio::test]
-async fn keys_that_nobody_confirms_are_forgotten_after_a_day() {
+async fn keys_expire_after_a_day_without_successful_reload() {
     let signer = Signer::ed25519("ed");
     let checks = Checks::by(json!([signer.public])).await;
     let token = signer.sign(&with(&json!({"exp": NOW_S + 1_000_000})));
@@ -346,14 +346,14 @@ async fn keys_that_nobody_confirms_are_forgotten_after_a_day() {
 
 // Promise tokens-are-checked.
 #[tokio::test]
-async fn a_token_that_was_good_ends_with_its_time_and_with_its_key() {
+async fn cached_token_is_rejected_after_expiry_or_key_change() {
     let (signer, next) = (Signer::ed25519("ed"), Signer::ed25519("ed"));
     let checks = Checks::by(json!([signer.public])).await;
     let (brief, long) = (signer.sign(&claims()), signer.sign(&with(&json!({"exp": NOW_S + 600}))));
     assert_eq!((checks.error(&brief).await, checks.error(&long).await), (None, None));
     checks.clock.advance(60 * 1_000_000);
     assert_eq!((checks.error(&brief).await, checks.error(&long).await), (Some(TokenError::Expired), None));
-    // Another key takes its place, under the same id.
+    // Another key with the same id replaces the signing key.
     checks.change(&json!({"keys": [next.public]}).to_string()).await;
     checks.auth.keys.start().await.unwrap();
     assert_eq!(checks.error(&long).await, Some(TokenError::Forged));
@@ -361,7 +361,7 @@ async fn a_token_that_was_good_ends_with_its_time_and_with_its_key() {
 
 // Promise revoked-within-a-second.
 #[tokio::test]
-async fn revocation_is_by_token_and_by_person_and_says_from_when_on_new_tokens_are_good() {
+async fn tokens_are_revoked_by_user_and_by_token_id() {
     use hansard_proto::cluster::v1 as edge;
     let Checks { auth, clock, .. } = Checks::by(json!([Signer::ed25519("ed").public])).await;
     let person = PersonId::from_bytes([3; 16]);
@@ -391,23 +391,24 @@ async fn revocation_is_by_token_and_by_person_and_says_from_when_on_new_tokens_a
     let told = until.clone().into_status();
     assert!(told.message.contains("2027-01-15T08:00:06Z"), "{}", told.message);
     assert_eq!(hansard_proto::status::retry_after(&told), Some(std::time::Duration::from_secs(6)));
-    // Issued before the revocation, by a clock that is as far ahead as is forgiven; and by a good one, a second after
-    // it.
+    // Two tokens: one issued before the revocation by a clock with the maximum tolerated skew, and one issued a second
+    // after it by an accurate clock.
     for issued_s in [NOW_S + TOKEN_LEEWAY_S, NOW_S + 2] {
         assert_eq!(auth.check_revoked(&issued(issued_s, 1), 0), Err(until.clone()));
     }
     clock.advance((1 + TOKEN_LEEWAY_S) * 1_000_000);
-    assert_eq!(auth.check_revoked(&issued(good_from_s - 1, 1), 0), Err(TokenError::Revoked), "for ever");
+    assert_eq!(auth.check_revoked(&issued(good_from_s - 1, 1), 0), Err(TokenError::Revoked), "an earlier token stays revoked");
     assert!(auth.check_revoked(&issued(good_from_s, 1), 0).is_ok());
-    assert_eq!(auth.check_revoked(&issued(good_from_s, 0), 0), Err(TokenError::Revoked), "admitted before it");
+    assert_eq!(auth.check_revoked(&issued(good_from_s, 0), 0), Err(TokenError::Revoked), "admitted before the revocation");
     let by_id = edge::Revocation { token_id: "t1".into(), ..edge::Revocation::default() };
     auth.directory.merge(edge::Directory { revoked: vec![by_id], ..edge::Directory::default() });
     assert_eq!(auth.check_revoked(&issued(good_from_s, 1), 0), Err(TokenError::Revoked));
 }
 
 #[tokio::test]
-async fn a_token_that_entra_id_dates_back_is_as_old_as_it_is() {
-    // Measured in keycloakify/oidc-spa#162: `iat` and `nbf` lie five minutes before a token is issued, which is then good for an hour or more.
+async fn backdated_entra_id_token_gets_its_real_issue_time() {
+    // As measured in keycloakify/oidc-spa#162, `iat` and `nbf` are five minutes before the real issue time, and the
+    // token is then valid for an hour or more.
     let (signer, issuer) = (Signer::ed25519("ed"), "https://login.microsoftonline.com/7d4c/v2.0");
     let mut checks = Checks::by(json!([signer.public])).await;
     checks.auth.wanted.issuer = issuer.to_owned();
@@ -419,11 +420,11 @@ async fn a_token_that_entra_id_dates_back_is_as_old_as_it_is() {
     assert_eq!(issued_s(300, 3_900).await, 0);
     assert_eq!(issued_s(400, 5_700).await, -100);
     assert_eq!(issued_s(0, 3_900).await, 0, "no token is issued in the future");
-    assert_eq!(issued_s(300, 900).await, -300, "a token that is not dated back has a shorter life");
+    assert_eq!(issued_s(300, 900).await, -300, "a token that is not backdated has a shorter life");
 }
 
 #[tokio::test]
-async fn what_tells_of_a_browser_is_no_leave_to_call() {
+async fn id_and_logout_tokens_are_rejected_for_api_calls() {
     let signer = Signer::ed25519("ed");
     let checks = Checks::by(json!([signer.public])).await;
     let tried = async |kind: &str, change: Value| {
@@ -434,7 +435,8 @@ async fn what_tells_of_a_browser_is_no_leave_to_call() {
         ("JWT", json!({})),
         ("at+jwt", json!({"nonce": "n"})),
         ("application/at+JWT", json!({})),
-        // Keycloak before release 25, and others whose access tokens say for what they are.
+        // Access tokens with a `nonce`, from Keycloak before release 25 and from other providers, are recognised by
+        // `typ` or `scope`.
         ("JWT", json!({"nonce": "n", "typ": "Bearer"})),
         ("JWT", json!({"nonce": "n", "scope": "openid"})),
     ] {

@@ -10,23 +10,23 @@ use super::claims::{Claims, TokenError};
 pub struct Unverified<'a> {
     /// The whole token.
     pub(super) text: &'a str,
-    /// What is signed: header and claims.
+    /// The signed part: the header and the claims.
     signed: &'a str,
     claims: &'a str,
     signature: &'a str,
     /// The algorithm that the header names.
     pub(super) algorithm: Algorithm,
-    /// The id of the key that should have signed it, if it names one.
+    /// The header's `kid`, which identifies the signing key.
     pub(super) key_id: Option<String>,
-    /// What kind of token it says it is; empty if it does not.
+    /// The header's `typ`, or empty if it has none.
     pub(super) kind: String,
 }
 
 impl<'a> Unverified<'a> {
-    /// Reads a token's header.
+    /// Parses a token's header.
     ///
     /// # Errors
-    /// What is no signed token, or asks for more than is understood here.
+    /// Fails if the text is not a signed JWT, or uses an unsupported algorithm or critical extension.
     pub fn read(text: &'a str) -> Result<Self, TokenError> {
         let (signed, signature) = text.rsplit_once('.').ok_or(TokenError::Malformed)?;
         // Encrypted tokens have five parts.
@@ -43,7 +43,7 @@ impl<'a> Unverified<'a> {
         Ok(Self { text, signed, claims, signature, algorithm, key_id, kind })
     }
 
-    /// Whether this key has signed it.
+    /// Returns whether this key signed the token.
     pub(super) fn is_signed_by(&self, key: &DecodingKey) -> bool {
         crypto::verify(self.signature, self.signed.as_bytes(), key, self.algorithm).unwrap_or(false)
     }
@@ -57,14 +57,14 @@ impl<'a> Unverified<'a> {
     }
 }
 
-/// An algorithm that is taken, by its name in tokens and key sets.
+/// Parses the name of a supported algorithm, as it appears in tokens and key sets.
 pub(super) fn algorithm(name: &str) -> Option<Algorithm> {
     match name {
         "RS256" => Some(Algorithm::RS256),
         "PS256" => Some(Algorithm::PS256),
         "ES256" => Some(Algorithm::ES256),
         "ES384" => Some(Algorithm::ES384),
-        // RFC 9864 names the curve.
+        // RFC 9864 names this algorithm after its curve, `Ed25519`.
         "EdDSA" | "Ed25519" => Some(Algorithm::EdDSA),
         _ => None,
     }
