@@ -396,7 +396,7 @@ fn trusted_copy_exposes_omissions_in_partial_export() {
     let folder = folders.path().join("blackened");
     sample::export(&folder, collection(), &talk, &OWN, &of_price);
     hide(&folder, PRICE, "edited");
-    blacken(&folder, 3, "I can offer [blackened: privilege]");
+    blacken(&folder, 3, "I can offer [masked: privilege]");
     made_anew(&folder);
     let report = checked(&folder, &knowing);
     assert_eq!(report.wrong, [""; 0]);
