@@ -1,5 +1,5 @@
-//! What it costs to look at a message of 200 bytes with 100 patterns, a list of words and all kinds of numbers:
-//! `cargo run --release -p hansard-dlp --example cost`.
+//! Measures the time to scan a 200-byte message against 100 patterns, a word list and all number kinds: `cargo run
+//! --release -p hansard-dlp --example cost`.
 
 use std::time::Instant;
 
@@ -17,7 +17,7 @@ fn main() {
         ])
         .collect();
     let finder = Finder::new(&rules).expect("rules");
-    // A tenth have numbers, and most a letter beyond ASCII.
+    // A tenth of the messages contain numbers, and the rest contain a non-ASCII letter.
     let message = |number: usize| {
         let middle = if number.is_multiple_of(10) {
             "call +49 30 901820, order 4012-8888-8888-1882 "

@@ -2,13 +2,13 @@
 
 use crate::numbers::{begins, ends, run};
 
-/// Digits of the longest number.
+/// The number of digits in the longest card number.
 const MAX_DIGITS: usize = 19;
 
-/// How people write them in groups.
+/// The usual digit groupings of card numbers.
 const GROUPS: [&[usize]; 4] = [&[4, 4, 4, 4], &[4, 6, 5], &[4, 6, 4], &[4, 4, 4, 4, 3]];
 
-/// How many there are in a folded text.
+/// Counts the card numbers in a normalised text.
 pub(crate) fn cards(text: &[u8]) -> usize {
     let (mut found, mut at) = (0, 0);
     while let Some(next) = text[at..].iter().position(u8::is_ascii_digit) {
@@ -21,7 +21,8 @@ pub(crate) fn cards(text: &[u8]) -> usize {
     found
 }
 
-/// Where the card number ends that begins here with so many digits, if it is one.
+/// Returns the end offset of the card number that starts at `at`, if any. `digits` is the length of the first run of
+/// digits.
 fn card(text: &[u8], at: usize, digits: usize) -> Option<usize> {
     if (14..=MAX_DIGITS).contains(&digits) {
         return (ends(text, at + digits) && is_card(&text[at..at + digits])).then_some(at + digits);
@@ -30,7 +31,7 @@ fn card(text: &[u8], at: usize, digits: usize) -> Option<usize> {
     GROUPS.iter().find_map(|groups| {
         let (mut number, mut len, mut end) = ([0; MAX_DIGITS], 0, at);
         for group in *groups {
-            // One kind of separator: a date behind a number is no part of it.
+            // All groups must use the same separator, so that a following date is not taken as part of the number.
             if end > at {
                 text.get(end).filter(|byte| **byte == between)?;
                 end += 1;
@@ -49,7 +50,7 @@ fn is_card(digits: &[u8]) -> bool {
     is_issued(digits) && luhn(digits)
 }
 
-/// Whether an issuer gives out numbers that begin so and are so long.
+/// Whether the prefix and length match a card issuer's number range.
 fn is_issued(digits: &[u8]) -> bool {
     let first = digits[..4].iter().fold(0, |number, digit| number * 10 + u32::from(digit - b'0'));
     let lengths = match first {
@@ -62,7 +63,7 @@ fn is_issued(digits: &[u8]) -> bool {
     lengths.contains(&digits.len())
 }
 
-/// Whether the last digit is the one that Luhn's formula makes of the others.
+/// Whether the last digit is a valid Luhn check digit.
 fn luhn(digits: &[u8]) -> bool {
     let sum = digits.iter().rev().enumerate().map(|(place, digit)| {
         let digit = u32::from(digit - b'0') << (place % 2);

@@ -9,30 +9,31 @@ use crate::fold::fold;
 use crate::latin::to_latin;
 use crate::numbers::{Number, count_digits};
 
-/// Bytes of a pattern.
+/// The maximum length of a pattern, in bytes.
 pub const MAX_PATTERN_BYTES: usize = 1_000;
-/// Bytes of what a pattern becomes, and of what all do together: a pattern that needs more is refused within milliseconds.
+/// The size limits of one compiled pattern and of the combined set, in bytes. A larger pattern is refused within
+/// milliseconds.
 const PATTERN_SIZE: usize = 1 << 20;
 const ALL_SIZE: usize = 10 << 20;
-/// How deep the parts of a pattern may stand in each other.
+/// The maximum nesting depth of a pattern.
 const NESTING: u32 = 50;
 
-/// What one rule looks for.
+/// The match criteria of one rule.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Sought {
-    /// Kinds of numbers.
+    /// The kinds of numbers to detect.
     pub numbers: Vec<Number>,
-    /// Words and phrases, whatever their case. With `*` at the end: words that begin so.
+    /// Words and phrases, matched case-insensitively. A trailing `*` makes a word a prefix.
     pub words: Vec<String>,
-    /// Regular expressions, which ignore case.
+    /// Regular expressions, matched case-insensitively.
     pub patterns: Vec<String>,
-    /// If there are any, it counts only where one of these words stands in the text as well.
+    /// If not empty, the rule matches only if the text also contains one of these words.
     pub near: Vec<String>,
-    /// How many finds it takes, at least 1.
+    /// The number of matches required. 0 is treated as 1.
     pub times: usize,
 }
 
-/// What can't be looked for.
+/// The reason why a rule's criteria cannot be compiled.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct SoughtError(String);
@@ -41,13 +42,13 @@ pub struct SoughtError(String);
 #[derive(Debug)]
 pub struct Finder {
     rules: Vec<Rule>,
-    /// Kinds of numbers that any rule looks for.
+    /// The kinds of numbers that at least one rule detects.
     numbers: Vec<Number>,
     words: Option<AhoCorasick>,
-    /// What each of them is for.
+    /// The rule and options of each word in `words`, by pattern index.
     listed: Vec<ListedWord>,
     patterns: RegexSet,
-    /// The rule of each pattern, and the pattern alone where finds are counted.
+    /// For each pattern, its rule, and a separately compiled regex if the rule counts matches.
     counted: Vec<(usize, Option<Regex>)>,
 }
 
@@ -61,22 +62,22 @@ struct Rule {
 #[derive(Debug)]
 struct ListedWord {
     rule: usize,
-    /// Others may follow that belong to it.
+    /// Whether the word is a prefix, which further letters may follow.
     begins: bool,
     near: bool,
 }
 
-/// What was found for a rule.
+/// The matches of one rule in a text.
 #[derive(Clone, Copy, Default)]
 struct RuleMatches {
     times: usize,
     near: bool,
 }
 
-/// Whether a pattern can be looked for, and what to do if not.
+/// Validates a pattern.
 ///
 /// # Errors
-/// It is no regular expression, or one that costs too much.
+/// Fails if the pattern is not a valid regular expression, or is too expensive. The error suggests a fix.
 pub fn check_pattern(pattern: &str) -> Result<(), SoughtError> {
     compile(pattern).map(drop)
 }
@@ -100,7 +101,7 @@ fn compile(pattern: &str) -> Result<Regex, SoughtError> {
         .build();
     let pattern = built.map_err(|error| match error {
         regex::Error::CompiledTooBig(_) => SoughtError("this pattern is too complex: use fewer repetitions".to_owned()),
-        // The last line says what is wrong, those before show where.
+        // The last line describes the error; the earlier lines show its position.
         error => SoughtError(error.to_string().lines().last().unwrap_or_default().trim().replacen("error: ", "", 1)),
     })?;
     if pattern.is_match(b"") {
@@ -110,7 +111,8 @@ fn compile(pattern: &str) -> Result<Regex, SoughtError> {
     }
 }
 
-/// Whether a group turns Unicode on: a text with one letter beyond ASCII would then cost a thousand times as much.
+/// Whether a group enables Unicode mode, which makes matching a thousand times slower on a text with one non-ASCII
+/// letter.
 fn asks_for_unicode(pattern: &str) -> bool {
     pattern.split("(?").skip(1).any(|rest| {
         let flags = rest.split([':', ')']).next().unwrap_or_default();
@@ -120,10 +122,10 @@ fn asks_for_unicode(pattern: &str) -> bool {
 }
 
 impl Finder {
-    /// Makes ready what these rules look for.
+    /// Compiles the criteria of all rules.
     ///
     /// # Errors
-    /// The first thing that can't be looked for, or all together cost too much.
+    /// Fails on the first invalid word or pattern, or if the combined rules are too complex.
     pub fn new(sought: &[Sought]) -> Result<Self, SoughtError> {
         let (mut rules, mut texts, mut listed) = (Vec::new(), Vec::new(), Vec::new());
         let (mut patterns, mut counted) = (Vec::new(), Vec::new());
@@ -174,7 +176,7 @@ impl Finder {
         Ok(Self { numbers: numbers.collect(), rules, words, listed, patterns, counted })
     }
 
-    /// The rules that find what they look for, by their places.
+    /// Returns the indexes of the rules that match `text`.
     pub fn find(&self, text: &str) -> Vec<usize> {
         let mut found = self.find_folded(&fold(text));
         if let Some(latin) = to_latin(text) {
@@ -187,7 +189,7 @@ impl Finder {
 
     fn find_folded(&self, text: &[u8]) -> Vec<usize> {
         let mut found = Vec::new();
-        // Most texts have nothing, and cost no allocation.
+        // Allocate lazily, since most texts have no match.
         let mut note = |rule: usize, times: usize, near: bool| {
             if found.is_empty() {
                 found = vec![RuleMatches::default(); self.rules.len()];
@@ -223,10 +225,11 @@ impl Finder {
     }
 }
 
-/// Whether a word goes on at the end of what is before it, or at the beginning of what is behind it.
+/// Whether the character next to a match belongs to a word. `text` is the text before the match if `before` is set, and
+/// otherwise the text after it.
 fn continues(text: &[u8], before: bool) -> bool {
     let near = if before { &text[text.len().saturating_sub(4)..] } else { &text[..text.len().min(4)] };
-    // A letter may be cut by the four bytes; not the one that counts.
+    // The four-byte window may split a character, but never the adjacent one.
     let mut letters = near.utf8_chunks().flat_map(|chunk| chunk.valid().chars());
     let letter = if before { letters.last() } else { letters.next() };
     letter.is_some_and(|letter| (letter.is_alphabetic() && !is_unspaced(letter)) || matches!(letter, '0'..='9' | '_'))
@@ -250,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn each_rule_finds_its_own() {
+    fn each_rule_matches_only_its_own_criteria() {
         let cards = Sought { numbers: vec![Number::Card], ..Sought::default() };
         let finder = Finder::new(&[
             cards.clone(),
@@ -278,10 +281,10 @@ mod tests {
         assert!(Finder::new(&[]).expect("no rules").find("4111 1111 1111 1111").is_empty());
     }
 
-    // Promise content-is-judged-first: A rule's pattern costs a bounded time, and none is accepted that could cost
-    // more.
+    // Promise content-is-judged-first: Matching a rule's pattern takes bounded time, and a pattern that could take
+    // longer is refused.
     #[test]
-    fn what_costs_too_much_or_makes_no_sense_is_refused_with_a_word_of_help() {
+    fn expensive_or_invalid_patterns_are_refused_with_advice() {
         for (pattern, why) in [
             (r"(\w{1,200}){1,200}", "fewer repetitions"),
             ("((a{0,100}){0,100}){0,100}b", "fewer repetitions"),

@@ -1,10 +1,10 @@
-//! Normalises a text before matching, so that writing the same thing in another way does not evade a rule.
+//! Normalises a text before matching, so that an equivalent spelling does not evade a rule.
 
 use std::borrow::Cow;
 
 use unicode_normalization::UnicodeNormalization;
 
-/// Small letters; digits, blanks and dashes of one kind; nothing that can't be seen.
+/// Lowercases the text, converts variants of digits, spaces and dashes to ASCII, and removes invisible characters.
 pub(crate) fn fold(text: &str) -> Cow<'_, [u8]> {
     if text.is_ascii() {
         return match text.bytes().any(|byte| byte.is_ascii_uppercase()) {
@@ -36,7 +36,7 @@ pub(crate) fn fold(text: &str) -> Cow<'_, [u8]> {
     Cow::Owned(out.into_bytes())
 }
 
-/// The letter as far behind `to` as it is behind `from`.
+/// Maps `letter` from the range that starts at `from` to the same offset in the range that starts at `to`.
 fn moved(letter: char, from: u32, to: char) -> Option<char> {
     char::from_u32(u32::from(letter) - from + u32::from(to))
 }
@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_looks_alike_is_alike() {
+    fn equivalent_characters_fold_to_same_text() {
         for (written, seen) in [
             ("Card 4111", "card 4111"),
             ("ÉTÉ", "été"),

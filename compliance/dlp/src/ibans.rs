@@ -2,10 +2,10 @@
 
 use crate::numbers::begins;
 
-/// Characters of the longest number.
+/// The length of the longest IBAN.
 const MAX_LEN: usize = 34;
 
-/// Countries in small letters, and how long their numbers are, by the IBAN registry.
+/// Lowercase country codes and their IBAN lengths, from the IBAN registry.
 const LENGTHS: [(&[u8; 2], usize); 88] = [
     (b"ad", 24),
     (b"ae", 23),
@@ -97,7 +97,7 @@ const LENGTHS: [(&[u8; 2], usize); 88] = [
     (b"xk", 20),
 ];
 
-/// How many there are in a folded text.
+/// Counts the IBANs in a normalised text.
 pub(crate) fn ibans(text: &[u8]) -> usize {
     let (mut found, mut at) = (0, 0);
     while let Some(next) = text[at..].windows(4).position(is_head) {
@@ -109,12 +109,12 @@ pub(crate) fn ibans(text: &[u8]) -> usize {
     found
 }
 
-/// A country, and two check digits.
+/// Whether the bytes look like a country code followed by two check digits.
 fn is_head(four: &[u8]) -> bool {
     four[..2].iter().all(u8::is_ascii_lowercase) && four[2..].iter().all(u8::is_ascii_digit)
 }
 
-/// Where the number ends that begins here, if it is one: in one piece, or in groups of four.
+/// Returns the end offset of the IBAN at `start`, if any. It may be written without separators or in groups of four.
 fn iban(text: &[u8], start: usize) -> Option<usize> {
     let country = text.get(start..start + 2)?;
     let place = LENGTHS.binary_search_by(|(known, _)| known.as_slice().cmp(country)).ok()?;
@@ -133,7 +133,8 @@ fn iban(text: &[u8], start: usize) -> Option<usize> {
     (ends && checks(&number[..len])).then_some(at)
 }
 
-/// Whether the number leaves 1 when it is divided by 97, its head put last and letters counting from 10 on.
+/// Verifies the mod-97 checksum: with the first four characters moved to the end, and letters counted from 10, the
+/// remainder must be 1.
 fn checks(number: &[u8]) -> bool {
     let (head, account) = number.split_at(4);
     let left = account.iter().chain(head).fold(0, |left: u32, byte| match byte {
@@ -148,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn countries_are_looked_up_in_order() {
+    fn country_table_is_sorted_and_within_max_length() {
         assert!(LENGTHS.is_sorted_by(|(one, _), (next, _)| one < next));
         assert!(LENGTHS.iter().all(|(_, len)| *len <= MAX_LEN));
     }

@@ -7,7 +7,7 @@ use unicode_normalization::char::is_combining_mark;
 const LATIN: &[(&str, &str)] =
     &[("øØłŁđĐħıƒɑɡ", "oOlLdDhifag"), ("ᴀʙᴄᴅᴇꜰɢʜɪᴊᴋʟᴍɴᴏᴘʀꜱᴛᴜᴠᴡʏᴢ", "abcdefghijklmnoprstuvwyz")];
 
-/// The same for Cyrillic, Greek and Armenian look-alikes.
+/// Cyrillic, Greek and Armenian look-alikes, with their ASCII equivalents in the same order.
 const OTHER_SCRIPTS: &[(&str, &str)] = &[
     ("асԁеһіјкӏопрԛгѕѵԝху", "acdehijklonpqrsvwxy"),
     ("АВСЕНІӀЈКМОРԚЅТԜХУҮ", "ABCEHIIJKMOPQSTWXYY"),

@@ -4,22 +4,21 @@ use crate::cards::cards;
 use crate::ibans::ibans;
 use crate::ssns::ssns;
 
-/// A kind of number.
+/// A kind of sensitive number.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Number {
-    /// Of payment cards: a known issuer, and Luhn's check digit.
+    /// A payment card number, with a known issuer prefix and a valid Luhn check digit.
     Card,
-    /// Of bank accounts, in the form of ISO 13616.
+    /// An international bank account number (ISO 13616).
     Iban,
-    /// Social security numbers of the USA.
+    /// A US social security number.
     UsSsn,
 }
 
 impl Number {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::Card, Self::Iban, Self::UsSsn];
 
-    /// As administrators write it.
+    /// Returns the name used in the policy file.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Card => "card",
@@ -28,12 +27,12 @@ impl Number {
         }
     }
 
-    /// The kind of this name.
+    /// Parses a name from the policy file.
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
 
-    /// A text with fewer digits cannot contain such a number, and is not searched for it.
+    /// Returns the minimum number of digits. A text with fewer digits is not searched for this kind.
     pub(crate) const fn min_digits(self) -> usize {
         match self {
             Self::Card => 14,
@@ -42,7 +41,7 @@ impl Number {
         }
     }
 
-    /// How many there are in a folded text.
+    /// Counts the numbers of this kind in a normalised text.
     pub(crate) fn count(self, text: &[u8]) -> usize {
         match self {
             Self::Card => cards(text),
@@ -52,7 +51,7 @@ impl Number {
     }
 }
 
-/// Whether a number can begin here: it is no part of a word, of a longer number or of a fraction.
+/// Whether a number can start at `at` without being part of a word, a longer number or a fraction.
 pub(crate) fn begins(text: &[u8], at: usize) -> bool {
     let before = |back: usize| at.checked_sub(back).map(|at| text[at]);
     match before(1) {
@@ -62,7 +61,7 @@ pub(crate) fn begins(text: &[u8], at: usize) -> bool {
     }
 }
 
-/// Whether a number can end before this place, likewise.
+/// Whether a number can end before `at` without being part of a word, a longer number or a fraction.
 pub(crate) fn ends(text: &[u8], at: usize) -> bool {
     match text.get(at) {
         Some(byte) if byte.is_ascii_alphanumeric() || *byte == b'_' => false,
@@ -77,7 +76,7 @@ pub(crate) fn count_digits(text: &[u8]) -> usize {
     text.chunks(128).map(|chunk| usize::from(count(chunk))).sum()
 }
 
-/// How many digits there are from a place on.
+/// Returns the number of consecutive digits that start at `at`.
 pub(crate) fn run(text: &[u8], at: usize) -> usize {
     text[at..].iter().take_while(|byte| byte.is_ascii_digit()).count()
 }
@@ -92,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_found_in_their_usual_forms_and_not_with_a_wrong_digit() {
+    fn numbers_are_detected_only_with_valid_check_digits() {
         // Public test numbers of the card schemes, and examples of the IBAN registry.
         let found = [
             (Number::Card, "4012888888881881"),
@@ -125,14 +124,14 @@ mod tests {
             assert_eq!(
                 finds(kind, &format!("x{text}")) + finds(kind, &format!("{text}7")),
                 0,
-                "part of something else"
+                "a number inside a longer token does not match"
             );
         }
         assert_eq!(finds(Number::Card, "4012888888881881 or 4111 1111 1111 1111, valid until 12/27"), 2);
     }
 
     #[test]
-    fn social_security_numbers_were_given_out() {
+    fn only_issuable_social_security_numbers_are_detected() {
         for good in ["536-22-1234", "536.22.1234", "my ssn is 536 22 1234."] {
             assert_eq!(finds(Number::UsSsn, good), 1, "{good}");
         }
@@ -145,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn ordinary_texts_are_left_alone() {
+    fn ordinary_texts_have_no_matches() {
         for quiet in [
             "39595000 2026-12-05 shipped",
             "call me at +49 30 901820 or +1 617 555 0143",

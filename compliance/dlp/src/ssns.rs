@@ -1,12 +1,11 @@
-//! Detects US social security numbers. Their nine digits include no check digit, so only the usual ways of writing them
-//! count.
+//! Detects US social security numbers. They have no check digit, so only the usual written formats match.
 
 use crate::numbers::{begins, ends, run};
 
-/// It was printed on a card that came with purses, and thousands took it for theirs.
+/// A specimen number that was printed on cards sold with wallets. Thousands of people used it as their own.
 const OF_A_PURSE: &[u8; 9] = b"078051120";
 
-/// How many there are in a folded text.
+/// Counts the social security numbers in a normalised text.
 pub(crate) fn ssns(text: &[u8]) -> usize {
     let (mut found, mut at) = (0, 0);
     while let Some(next) = text[at..].iter().position(u8::is_ascii_digit) {
@@ -18,7 +17,7 @@ pub(crate) fn ssns(text: &[u8]) -> usize {
     found
 }
 
-/// `536-22-1234`, or with spaces or dots.
+/// Whether `text` starts with an issuable number written as `536-22-1234`, or with spaces or dots instead of dashes.
 fn is_ssn(text: &[u8]) -> bool {
     let Some(&[a, b, c, one, d, e, two, f, g, h, i]) = text.first_chunk::<11>() else { return false };
     let digits = [a, b, c, d, e, f, g, h, i];
