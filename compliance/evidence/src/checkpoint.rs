@@ -1,4 +1,4 @@
-//! Checkpoints: <https://c2sp.org/tlog-checkpoint>. Each shard's record is a log of its own.
+//! Checkpoints: <https://c2sp.org/tlog-checkpoint>. Each shard's audit log is a separate transparency log.
 
 use std::fmt;
 use std::str::FromStr;
@@ -9,12 +9,12 @@ use hansard_domain::{ClusterId, ShardId};
 use crate::BASE64;
 use crate::note::NoteError;
 
-/// Which log a checkpoint is of: `hansard/CLUSTER/SHARD`. A cluster that was restored from a backup is another one.
+/// Identifies the log that a checkpoint belongs to: `hansard/CLUSTER/SHARD`. A restored cluster has a new cluster id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Origin {
-    /// The cluster.
+    /// The cluster that owns the log.
     pub cluster: ClusterId,
-    /// The shard whose record it is.
+    /// The shard that owns the log.
     pub shard: ShardId,
 }
 
@@ -33,27 +33,27 @@ impl FromStr for Origin {
             text.strip_prefix("hansard/").and_then(|ids| ids.split_once('/')).ok_or(wrong.clone())?;
         let cluster = cluster.parse().map_err(|_| wrong.clone())?;
         let origin = Self { cluster, shard: shard.parse().map_err(|_| wrong.clone())? };
-        // One way to write it.
+        // Accept only the canonical form.
         if origin.to_string() == text { Ok(origin) } else { Err(wrong) }
     }
 }
 
-/// How a record stands: a tree head.
+/// The size and Merkle root of an audit log at one point in time, also called a tree head.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Checkpoint {
-    /// Which log it is of.
+    /// The log that the checkpoint belongs to.
     pub origin: Origin,
-    /// How many entries it has.
+    /// The number of entries.
     pub size: u64,
-    /// The root of the tree over them.
+    /// The Merkle root of those entries.
     pub root: Hash,
 }
 
 impl Checkpoint {
-    /// Reads a note's text. Lines after the third are passed over.
+    /// Parses the text of a signed note. Lines after the third are ignored.
     ///
     /// # Errors
-    /// It is no checkpoint of a record.
+    /// Fails if the text is not a checkpoint of a Hansard audit log.
     pub fn parse(text: &str) -> Result<Self, NoteError> {
         let mut lines = text.lines();
         let mut line = || lines.next().ok_or(NoteError::Malformed("a checkpoint must have at least three lines"));
@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn checkpoints_come_back_in_their_one_form() {
+    fn checkpoint_round_trips_only_in_canonical_form() {
         let origin = Origin { cluster: ClusterId::from_bytes([1; 16]), shard: ShardId::from_bytes([2; 16]) };
         let checkpoint = Checkpoint { origin, size: 20_852_163, root: [7; 32] };
         let text = checkpoint.to_string();

@@ -1,5 +1,5 @@
-//! What an outside verifier remembers of a cluster: the newest checkpoint of each record, and the keys that signed
-//! them. With it the verifier detects a history that differs from the one it saw before.
+//! The state that an external verifier keeps about a cluster: the newest checkpoint of each audit log, and the keys
+//! that signed them. It lets the verifier detect a rewritten history.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,77 +12,77 @@ use crate::ledger::Ledger;
 use crate::note::{Note, NoteError};
 use crate::proof::is_consistent;
 
-/// The newest accepted checkpoint of each record, and the keys that signed them. It is stored as JSON.
+/// The newest accepted checkpoint of each shard's audit log, and the trusted signing keys. It can be stored as JSON.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct History {
-    /// The newest checkpoint of each record, by `CLUSTER/SHARD`.
+    /// The newest signed checkpoint of each audit log, keyed by `CLUSTER/SHARD`.
     checkpoints: BTreeMap<String, String>,
-    /// What nodes have signed with.
+    /// The trusted signing keys of the nodes.
     keys: BTreeSet<String>,
 }
 
-/// How a checkpoint goes on from what is remembered.
+/// How an accepted checkpoint relates to the saved checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Accepted {
-    /// Nothing was known of this record.
+    /// No checkpoint of this audit log was saved before.
     First,
-    /// It has grown by so many entries, or not at all.
+    /// The audit log has grown by this many entries, which may be 0.
     Grown(u64),
 }
 
-/// Why a checkpoint is not believed.
+/// The reason why a checkpoint was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// It is none.
+    /// The text is not a valid signed checkpoint.
     #[error(transparent)]
     Note(#[from] NoteError),
-    /// Too few of those who vote have signed it with keys that are known.
+    /// No majority of the voters has signed the checkpoint with trusted keys.
     #[error(
         "only {signed} of {voters} nodes have signed the checkpoint of {log} with known keys, but a majority is \
          required: try again"
     )]
     Unsigned {
-        /// Which record.
+        /// A description of the audit log.
         log: String,
-        /// Whose signature counts.
+        /// The number of signatures by trusted keys.
         signed: usize,
-        /// How many vote.
+        /// The number of voters.
         voters: usize,
     },
-    /// It is older than what is remembered: whoever told it was behind.
+    /// The checkpoint is older than the saved checkpoint, for example because it came from a lagging node.
     #[error(
         "the checkpoint of {log} has {size} entries, but an earlier one had {known}: try again; if the error \
          persists, the audit log was truncated"
     )]
     Older {
-        /// Which record.
+        /// A description of the audit log.
         log: String,
-        /// Its entries.
+        /// The size of the rejected checkpoint.
         size: u64,
-        /// The entries that are known.
+        /// The size of the saved checkpoint.
         known: u64,
     },
-    /// The record is not what it was.
+    /// The checkpoint is inconsistent with the saved checkpoint, so the history was rewritten.
     #[error(
         "the history of {log} was forked: its first {known} entries differ from those seen earlier. Keep your saved \
          checkpoints as evidence, and ask the cluster's operators for an explanation"
     )]
     Forked {
-        /// Which record.
+        /// A description of the audit log.
         log: String,
-        /// The entries that are known.
+        /// The size of the saved checkpoint.
         known: u64,
     },
-    /// It is of a cluster of which nothing is remembered, but of another one.
+    /// The checkpoint belongs to a different cluster than the saved checkpoints.
     #[error(
         "this is cluster {found}, but your saved checkpoints are from {known}. Either it was restored from a backup, \
          in which case its audit log states what is missing, or it is a different cluster. Check with its operators, \
          then remove the saved checkpoints to continue"
     )]
     Other {
-        /// The cluster that is remembered.
+        /// The cluster of the saved checkpoints.
         known: String,
-        /// The cluster whose checkpoint it is.
+        /// The cluster of the rejected checkpoint.
         found: String,
     },
 }
@@ -92,21 +92,22 @@ fn name(origin: &Origin) -> String {
 }
 
 impl History {
-    /// The newest checkpoint of a record.
+    /// Returns the newest saved checkpoint of an audit log.
     pub fn newest(&self, origin: &Origin) -> Option<Checkpoint> {
         let note = Note::parse(self.checkpoints.get(&name(origin))?).ok()?;
         Checkpoint::parse(&note.text).ok()
     }
 
-    /// The names of the nodes that have signed the newest checkpoint of a record.
+    /// Returns the names of the nodes that signed the newest saved checkpoint of an audit log.
     pub fn signers(&self, origin: &Origin) -> Vec<String> {
         let note = self.checkpoints.get(&name(origin)).and_then(|note| Note::parse(note).ok());
         note.into_iter().flat_map(|note| note.signatures).map(|line| line.name).collect()
     }
 
-    /// Learns the keys of a shard's new voters from the record of `meta`, if that says that those who signed what is
-    /// remembered were lost with their office: they can't vouch for their successors. Neither can an heir that signed
-    /// alone.
+    /// Trusts the keys of a shard's current voters after a forced failover, as `ledger` lists them.
+    ///
+    /// This applies only if a voter that was lost in the failover signed the saved checkpoint, or if that checkpoint
+    /// has a single signature, as it does right after a failover. Such signers cannot vouch for their successors.
     pub fn follow_rescue(&mut self, origin: &Origin, ledger: &Ledger) {
         let Some(lost) = ledger.lost_voters(origin.shard) else { return };
         let signers = self.signers(origin);
@@ -115,52 +116,52 @@ impl History {
         }
     }
 
-    /// What is remembered of one record, with all keys.
+    /// Returns a copy that has only this audit log's checkpoint, and all keys.
     pub fn of(&self, origin: &Origin) -> Self {
         let name = name(origin);
         let checkpoints = self.checkpoints.get(&name).map(|note| (name, note.clone()));
         Self { checkpoints: checkpoints.into_iter().collect(), keys: self.keys.clone() }
     }
 
-    /// All newest checkpoints.
+    /// Returns the newest saved checkpoint of each audit log.
     pub fn checkpoints(&self) -> impl Iterator<Item = Checkpoint> {
         let notes = self.checkpoints.values().filter_map(|note| Note::parse(note).ok());
         notes.filter_map(|note| Checkpoint::parse(&note.text).ok())
     }
 
-    /// Whether a key is known.
+    /// Whether `key` is trusted.
     pub fn knows(&self, key: &Verifier) -> bool {
         self.keys.contains(&key.to_string())
     }
 
-    /// All keys that are known.
+    /// Returns all trusted keys.
     pub fn keys(&self) -> impl Iterator<Item = Verifier> {
         self.keys.iter().filter_map(|key| key.parse().ok())
     }
 
-    /// Whether any key is known.
+    /// Whether any key is trusted.
     pub fn has_keys(&self) -> bool {
         !self.keys.is_empty()
     }
 
-    /// Remembers a key that came by a way that is trusted.
+    /// Adds a key that was obtained over a trusted channel.
     pub fn trust(&mut self, key: &Verifier) {
         self.keys.insert(key.to_string());
     }
 
-    /// Remembers what another one does, too.
+    /// Adds the keys of `other`, and those of its checkpoints that are newer.
     pub fn merge(&mut self, other: &Self) {
         self.keys.extend(other.keys.iter().cloned());
         for note in other.checkpoints.values() {
-            // What is no checkpoint was none there either.
+            // Skip malformed checkpoints, which `other` ignores too.
             let _ = self.remember(note);
         }
     }
 
-    /// Remembers a checkpoint that somebody vouches for, unless a newer one is known.
+    /// Saves a checkpoint from a trusted source without verifying it, unless a newer checkpoint is already saved.
     ///
     /// # Errors
-    /// It is none.
+    /// Fails if `note` is not a well-formed checkpoint.
     pub fn remember(&mut self, note: &str) -> Result<(), NoteError> {
         let checkpoint = Checkpoint::parse(&Note::parse(note)?.text)?;
         if self.newest(&checkpoint.origin).is_none_or(|known| known.size < checkpoint.size) {
@@ -169,10 +170,10 @@ impl History {
         Ok(())
     }
 
-    /// Whether a record is one of the cluster that is remembered, if any is.
+    /// Checks that `origin` belongs to the cluster of the saved checkpoints, if there are any.
     ///
     /// # Errors
-    /// It is another one's.
+    /// Fails with [`Refused::Other`] if it belongs to another cluster.
     pub fn is_of(&self, origin: &Origin) -> Result<(), Refused> {
         let clusters: BTreeSet<String> = self.checkpoints().map(|known| known.origin.cluster.to_string()).collect();
         let found = origin.cluster.to_string();
@@ -182,11 +183,14 @@ impl History {
         }
     }
 
-    /// Takes the next checkpoint of a record, with what the nodes sign with that vote on it, and the proof that it goes on from the one
-    /// that is remembered. The first is believed; keys that are new are known as soon as those that were known have signed beside them.
+    /// Verifies and saves the next checkpoint of an audit log.
+    ///
+    /// `voters` are the keys of the shard's voters, and `consistency` is the consistency proof from the saved
+    /// checkpoint. The keys of the first checkpoint are trusted on first use. A new key becomes trusted once it has
+    /// signed a checkpoint together with a majority of trusted keys.
     ///
     /// # Errors
-    /// Why it is not believed; nothing has changed then.
+    /// Returns the reason for rejecting the checkpoint. The history is then unchanged.
     pub fn accept(&mut self, note: &str, voters: &[Verifier], consistency: &[Hash]) -> Result<Accepted, Refused> {
         let parsed = Note::parse(note)?;
         let checkpoint = Checkpoint::parse(&parsed.text)?;
@@ -195,7 +199,7 @@ impl History {
         let (log, before) = (format!("the audit log of shard {}", origin.shard), self.newest(&origin));
         let signers: BTreeSet<&Verifier> = voters.iter().filter(|voter| parsed.is_signed_by(voter)).collect();
         let counted = signers.iter().filter(|key| before.is_none() || self.knows(key)).count();
-        // Who tells the voters may leave some out: there are at least as many as have signed before.
+        // The source of `voters` could omit some, so assume at least as many voters as signed the previous checkpoint.
         let signed_before = self.checkpoints.get(&name(&origin)).and_then(|note| Note::parse(note).ok());
         let voters = voters.len().max(signed_before.map_or(0, |note| note.signatures.len()));
         if counted <= voters / 2 {
@@ -233,7 +237,7 @@ mod tests {
         nodes.iter().map(|node| signer(*node).verifier().clone()).collect()
     }
 
-    /// A checkpoint of a record whose entries are these, and the proof from an earlier size.
+    /// Returns a signed checkpoint of a log with these entries, and the consistency proof from size `old`.
     fn told(origin: Origin, entries: &[u8], old: u64, by: &[u8]) -> (String, Vec<Hash>) {
         let leaves: Vec<Hash> = entries.iter().map(|entry| leaf_hash(&[&[*entry]])).collect();
         let root = |from: usize, to: usize| {
@@ -254,7 +258,7 @@ mod tests {
 
     // Promise tampering-is-found.
     #[test]
-    fn a_history_goes_on_and_is_not_forked_cut_or_signed_by_strangers() {
+    fn history_rejects_forks_truncation_and_untrusted_signers() {
         let mut history = History::default();
         let (first, _) = told(ORIGIN, b"abcde", 0, &[1, 2]);
         assert_eq!(history.accept(&first, &keys(&[1, 2, 3]), &[]), Ok(Accepted::First));
@@ -279,7 +283,7 @@ mod tests {
         assert!(matches!(accept(other, b"abcdefgh", &[1, 2], &[1, 2, 4]), Err(Refused::Other { .. })));
         assert!(
             matches!(accept(ORIGIN, b"abcdefgh", &[2, 4], &[2, 4, 5]), Ok(Accepted::Grown(0))),
-            "4 came beside 1 and 2"
+            "key 4 is trusted, since it signed together with keys 1 and 2"
         );
         let kept = serde_json::to_string(&history).unwrap();
         assert_eq!(serde_json::from_str::<History>(&kept).unwrap(), history);

@@ -11,34 +11,34 @@ use sha2::{Digest, Sha256};
 use crate::BASE64;
 use crate::note::Signature;
 
-/// Of Ed25519 signatures, in a key's id and in its text.
+/// The signature type byte for Ed25519, used in a key's id and in its text form.
 const ED25519_TYPE: u8 = 1;
 
-/// The name under which a node signs.
+/// Returns the key name under which a node signs.
 pub fn node_name(cluster: ClusterId, node: NodeId) -> String {
     format!("hansard/{cluster}/node/{node}")
 }
 
-/// What a node's key signs so that the next one takes its place.
+/// Returns the text that a node signs with its current key to authorise its next key.
 pub fn succession(name: &str, next: &NodeKey) -> String {
     format!("hansard: the next key\n{name}\n{}\n", BASE64.encode(next))
 }
 
-/// Signs under a name.
+/// A named private key that signs notes.
 pub struct Signer {
     pair: Ed25519KeyPair,
     verifier: Verifier,
 }
 
 impl Signer {
-    /// The key that is made of 32 random bytes.
+    /// Derives a key from a seed of 32 random bytes.
     pub fn new(name: String, seed: &[u8; 32]) -> Self {
-        let pair = Ed25519KeyPair::from_seed_unchecked(seed).expect("any 32 bytes are a seed");
+        let pair = Ed25519KeyPair::from_seed_unchecked(seed).expect("any 32 bytes are a valid seed");
         let key = pair.public_key().as_ref().try_into().expect("public keys have 32 bytes");
         Self { pair, verifier: Verifier { name, key } }
     }
 
-    /// What checks its signatures.
+    /// Returns the matching public key.
     pub fn verifier(&self) -> &Verifier {
         &self.verifier
     }
@@ -49,27 +49,27 @@ impl Signer {
     }
 }
 
-/// Checks signatures under a name. Its text is that of a C2SP vkey: `name+id+key`.
+/// A named public key that verifies signatures. Its text form is a C2SP vkey: `name+id+key`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Verifier {
-    /// The name.
+    /// The key's name.
     pub name: String,
     /// The public key.
     pub key: NodeKey,
 }
 
-/// Text that is no key.
+/// The error for a text that is not a valid key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("invalid key: expected a line such as hansard/CLUSTER/node/ID+1a2b3c4d+AQ...")]
 pub struct KeyError;
 
 impl Verifier {
-    /// A node's.
+    /// Creates the verifier for a node's key.
     pub fn of_node(cluster: ClusterId, node: NodeId, key: NodeKey) -> Self {
         Self { name: node_name(cluster, node), key }
     }
 
-    /// What tells it from other keys of its name.
+    /// Returns the key id, which distinguishes keys with the same name.
     pub fn id(&self) -> [u8; 4] {
         let mut hash = Sha256::new();
         hash.update(&self.name);
@@ -79,12 +79,12 @@ impl Verifier {
         *hash.first_chunk().expect("a hash has 32 bytes")
     }
 
-    /// Whether this is its signature of the text.
+    /// Whether `signature` is this key's signature of `text`.
     pub fn verify(&self, text: &str, signature: &[u8]) -> bool {
         UnparsedPublicKey::new(&ED25519, &self.key).verify(text.as_bytes(), signature).is_ok()
     }
 
-    /// Its line in a note.
+    /// Returns a note's signature line for a signature by this key.
     pub fn line(&self, signature: &[u8; 64]) -> Signature {
         Signature { name: self.name.clone(), key_id: self.id(), bytes: signature.to_vec() }
     }
@@ -101,7 +101,7 @@ impl FromStr for Verifier {
     type Err = KeyError;
 
     fn from_str(text: &str) -> Result<Self, KeyError> {
-        // The key may have a plus, too.
+        // The base64-encoded key may itself contain `+`.
         let mut parts = text.trim().splitn(3, '+');
         let (name, id, key) = (parts.next(), parts.next().ok_or(KeyError)?, parts.next().ok_or(KeyError)?);
         let key = BASE64.decode(key.as_bytes()).map_err(|_| KeyError)?;
@@ -116,9 +116,9 @@ impl FromStr for Verifier {
 mod tests {
     use super::*;
 
-    /// The example of the specification, whose key Go's `sumdb/note` documents.
+    /// Uses the specification's example, whose key is in the documentation of Go's `sumdb/note`.
     #[test]
-    fn a_key_of_the_public_documentation_is_read_and_written() {
+    fn specification_example_key_round_trips_and_verifies() {
         let vkey = "PeterNeumann+c74f20a3+ARpc2QcUPDhMQegwxbzhKqiBfsVkmqq/LDE4izWy10TW";
         let verifier: Verifier = vkey.parse().unwrap();
         assert_eq!(verifier.to_string(), vkey);
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_signed_is_verified_by_that_key_alone() {
+    fn signature_verifies_only_with_its_own_key() {
         let (one, other) = (Signer::new("a".into(), &[1; 32]), Signer::new("a".into(), &[2; 32]));
         let signature = one.sign("text\n");
         assert!(one.verifier().verify("text\n", &signature) && !other.verifier().verify("text\n", &signature));

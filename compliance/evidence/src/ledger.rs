@@ -1,5 +1,5 @@
-//! The nodes' signing keys and each shard's voters, as the record of `meta` has them. They decide which signatures on a
-//! checkpoint count.
+//! Tracks the nodes' signing keys and each shard's voters from the audit log of `meta`. They determine which signatures
+//! on a checkpoint count.
 
 use std::collections::BTreeMap;
 
@@ -16,37 +16,37 @@ use crate::note::Note;
 pub struct Ledger {
     cluster: Option<ClusterId>,
     names: BTreeMap<NodeId, String>,
-    /// All that a node has had, the last one being in force.
+    /// Each node's keys, oldest first. The last key is the current one.
     keys: BTreeMap<NodeId, Vec<NodeKey>>,
     voters: BTreeMap<ShardId, Vec<NodeId>>,
-    /// The voters that rescues of a shard have gone on without.
+    /// The voters that each shard lost in forced failovers.
     lost: BTreeMap<ShardId, Vec<NodeId>>,
 }
 
-/// Why a signature does not count, or an entry can't be believed.
+/// The reason why a checkpoint or an entry of `meta` was rejected.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum LedgerError {
-    /// The entry's content is none of its kind.
+    /// The entry's content cannot be decoded.
     #[error(transparent)]
     Codec(#[from] CodecError),
-    /// Nobody but the node itself can have another key.
+    /// A node's new key is not signed with its previous key.
     #[error("the new key of {0} is not signed with its previous key and may be forged: contact the node's operator")]
     NotFollowed(String),
-    /// It is another cluster's.
+    /// The checkpoint belongs to another cluster.
     #[error(
         "the checkpoint is from {found}, but this audit log belongs to cluster {wanted}: use a checkpoint from this \
          cluster"
     )]
     Foreign {
-        /// The cluster of the record.
+        /// The cluster of this audit log.
         wanted: String,
-        /// What the checkpoint says.
+        /// The cluster named in the checkpoint.
         found: String,
     },
-    /// A signature is no signature of this text.
+    /// A node's signature does not match the checkpoint's text.
     #[error("the signature of {0} does not match this checkpoint: the checkpoint was changed, or is forged")]
     Forged(String),
-    /// Too few of those who vote have signed.
+    /// No majority of the voters has signed.
     #[error(
         "only {signed} of the {voters} nodes that store this audit log have signed the checkpoint{}, but a majority \
          is required: {advice}",
@@ -58,17 +58,17 @@ pub enum LedgerError {
         }
     )]
     TooFew {
-        /// Whose signature counts.
+        /// The number of signatures that count.
         signed: usize,
-        /// How many vote.
+        /// The number of voters.
         voters: usize,
-        /// Only keys that are known count.
+        /// Whether only trusted keys were counted.
         known_only: bool,
     },
 }
 
 impl Ledger {
-    /// Whether an entry of this kind says something here.
+    /// Whether entries of this kind affect the ledger.
     pub fn is_told_by(kind: Kind) -> bool {
         matches!(
             kind,
@@ -82,10 +82,10 @@ impl Ledger {
         )
     }
 
-    /// Takes in the next such entry of `meta`'s record, by its content.
+    /// Applies the next relevant entry of the audit log of `meta`.
     ///
     /// # Errors
-    /// It can't be read, or somebody else than the node has set its key.
+    /// Fails if the content cannot be decoded, or if a node's new key is not signed with its previous key.
     pub fn take(&mut self, kind: Kind, content: &[u8]) -> Result<(), LedgerError> {
         match MetaAction::of_entry(kind, content)? {
             MetaAction::Found { cluster, nodes, meta, shards, .. } => {
@@ -125,47 +125,45 @@ impl Ledger {
         Ok(())
     }
 
-    /// The cluster.
     pub fn cluster(&self) -> Option<ClusterId> {
         self.cluster
     }
 
-    /// All shards of the cluster.
     pub fn shards(&self) -> impl Iterator<Item = ShardId> {
         self.voters.keys().copied()
     }
 
-    /// The voters of a shard that were lost with their office; `None` if it was never rescued.
+    /// Returns the voters that a shard lost with their office, or `None` if it never had a forced failover.
     pub fn lost_voters(&self, shard: ShardId) -> Option<&[NodeId]> {
         self.lost.get(&shard).map(Vec::as_slice)
     }
 
-    /// What people call a node.
+    /// Returns a node's name and id for display.
     pub fn name(&self, node: NodeId) -> String {
         self.names.get(&node).map_or_else(|| format!("node {node}"), |name| format!("{name} ({node})"))
     }
 
-    /// What the nodes sign with that vote on a shard.
+    /// Returns the current keys of a shard's voters.
     pub fn voters(&self, shard: ShardId) -> Vec<Verifier> {
         let voters = self.voters.get(&shard).into_iter().flatten();
         voters.filter_map(|node| self.verifier(*node)).collect()
     }
 
-    /// What all nodes sign with that ever said so.
+    /// Returns the current key of every node that has published a key.
     pub fn keys(&self) -> Vec<Verifier> {
         self.keys.keys().filter_map(|node| self.verifier(*node)).collect()
     }
 
-    /// What a node signs with.
+    /// Returns a node's current key.
     pub fn verifier(&self, node: NodeId) -> Option<Verifier> {
         Some(Verifier::of_node(self.cluster?, node, *self.keys.get(&node)?.last()?))
     }
 
-    /// Checks that more than half of the nodes have signed a checkpoint that vote on its shard; who has. `known`: only signatures count
-    /// whose key, or one that it follows from, is known from elsewhere.
+    /// Checks that a majority of the shard's voters have signed a checkpoint, and returns those voters. If `known` is
+    /// given, a signature counts only if `known` accepts its key or an earlier key of the same node.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Fails if the checkpoint belongs to another cluster, has an invalid signature, or has too few signatures.
     pub fn check(
         &self,
         note: &Note,
@@ -249,10 +247,10 @@ mod tests {
         (Note { signatures: by.iter().map(line).collect(), text }, checkpoint)
     }
 
-    // Promise tampering-is-found: A checkpoint counts with the signatures of more than half of the voters, and a node's
-    // next key counts only if the one before has signed it.
+    // Promise tampering-is-found: A checkpoint is valid only if a majority of the voters signed it, and a node's new
+    // key only if its previous key signed it.
     #[test]
-    fn more_than_half_of_those_who_vote_must_have_signed() {
+    fn checkpoint_needs_signatures_from_majority_of_voters() {
         let ledger = ledger();
         let check = |by: &[(NodeId, u8)]| {
             let (note, checkpoint) = signed(by);
@@ -272,7 +270,7 @@ mod tests {
 
     // Promise tampering-is-found.
     #[test]
-    fn keys_follow_from_each_other_and_only_known_ones_count_where_some_are_known() {
+    fn new_key_is_trusted_only_through_previous_key() {
         let mut ledger = ledger();
         assert!(matches!(take(&mut ledger, set(1, 11, None)), Err(LedgerError::NotFollowed(_))));
         assert!(matches!(take(&mut ledger, set(1, 11, Some(2))), Err(LedgerError::NotFollowed(_))));
@@ -283,10 +281,10 @@ mod tests {
                 known.iter().map(|(node, seed)| signer(*node, *seed).verifier().clone()).collect();
             ledger.check(&note, &checkpoint, Some(&|key| known.contains(key)))
         };
-        assert_eq!(knows(&[(1, 1), (2, 2)]), Ok(vec![1, 2]), "the first key stands for the second");
+        assert_eq!(knows(&[(1, 1), (2, 2)]), Ok(vec![1, 2]), "trust in the old key extends to the new key");
         let wrong = knows(&[(1, 1), (2, 9)]).unwrap_err();
         assert!(wrong.to_string().contains("with a known key"), "{wrong}");
         let (old, checkpoint) = signed(&[(1, 1), (2, 2)]);
-        assert!(ledger.check(&old, &checkpoint, None).is_err(), "a key that was exchanged signs nothing more");
+        assert!(ledger.check(&old, &checkpoint, None).is_err(), "a replaced key no longer counts");
     }
 }

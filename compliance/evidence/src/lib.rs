@@ -1,8 +1,8 @@
-//! Proves that the record is complete and unchanged, without trusting the cluster: signed checkpoints, proofs, and the
-//! verification of both. The formats are the public ones of C2SP: signed notes, tlog-checkpoint, tlog-tiles and
+//! Proves that the audit log is complete and unchanged, without trusting the cluster: signed checkpoints, proofs, and
+//! their verification. The formats are the public C2SP formats: signed-note, tlog-checkpoint, tlog-tiles and
 //! tlog-proof.
 //!
-//! Pure: bytes come in, hashes and verdicts go out.
+//! This crate does no I/O.
 
 mod checkpoint;
 mod history;
@@ -26,5 +26,5 @@ pub use tlog_proof::TlogProof;
 
 pub use hansard_domain::tree::Hash;
 
-/// How hashes and keys are written in these formats.
+/// The encoding of hashes and keys in the C2SP formats.
 pub(crate) const BASE64: data_encoding::Encoding = data_encoding::BASE64;

@@ -5,44 +5,42 @@ use std::fmt;
 use crate::BASE64;
 use crate::key::Verifier;
 
-/// Bytes of a note that is read: a checkpoint with a hundred signatures.
+/// The maximum size of a note, in bytes. It is enough for a checkpoint with a hundred signatures.
 const MAX_BYTES: usize = 64 * 1_024;
-/// Before each signature.
+/// The prefix of each signature line.
 const DASH: &str = "\u{2014} ";
 
-/// Text, and who signed it.
+/// A text and its signatures.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Note {
-    /// What was signed; ends with a newline.
+    /// The signed text, which ends with a newline.
     pub text: String,
-    /// By whom.
     pub signatures: Vec<Signature>,
 }
 
-/// A line of a note.
+/// A signature line of a note.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Signature {
     /// The key's name.
     pub name: String,
-    /// What tells keys of one name apart.
+    /// Distinguishes keys with the same name.
     pub key_id: [u8; 4],
-    /// The signature itself.
     pub bytes: Vec<u8>,
 }
 
-/// Text that is no signed note.
+/// The error for a text that is not a valid signed note.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum NoteError {
-    /// It has no signatures, or something stands among them.
+    /// The text is malformed, for the given reason.
     #[error("invalid signed note: {0}")]
     Malformed(&'static str),
 }
 
 impl Note {
-    /// Reads a note.
+    /// Parses a note without verifying its signatures.
     ///
     /// # Errors
-    /// It is none.
+    /// Fails if the note is malformed.
     pub fn parse(note: &str) -> Result<Self, NoteError> {
         if note.len() > MAX_BYTES {
             return Err(NoteError::Malformed("too long"));
@@ -60,7 +58,7 @@ impl Note {
 }
 
 impl Note {
-    /// Whether this key has signed it.
+    /// Whether the note has a valid signature by `key`.
     pub fn is_signed_by(&self, key: &Verifier) -> bool {
         let own = |line: &&Signature| line.name == key.name && line.key_id == key.id();
         self.signatures.iter().find(own).is_some_and(|line| key.verify(&self.text, &line.bytes))
@@ -96,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn notes_come_back_and_nothing_else_is_one() {
+    fn notes_round_trip_and_malformed_notes_are_rejected() {
         let text = "Ognuno sta solo\n\ned \u{e8} subito sera.\n\n\u{2014} a.example/x AAAAAQID\n\u{2014} b AAAAAgQ=\n";
         let note = Note::parse(text).unwrap();
         assert_eq!(note.text, "Ognuno sta solo\n\ned \u{e8} subito sera.\n");

@@ -5,16 +5,16 @@ use std::ops::Range;
 
 use hansard_domain::tree::{Hash, node_hash};
 
-/// A complete subtree: 2^`height` entries, of which the first has the index `index << height`.
+/// A complete subtree of 2^`height` entries, starting at entry `index << height`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Subtree {
-    /// Levels above its leaves.
+    /// The number of levels above the leaves.
     pub height: u32,
-    /// Its place among those of its height.
+    /// The position among the subtrees of the same height.
     pub index: u64,
 }
 
-/// The complete subtrees that a range of entries consists of, left to right, each as wide as fits.
+/// Splits a range of entries into the largest possible complete subtrees, from left to right.
 pub fn cover(range: Range<u64>) -> Vec<Subtree> {
     let (mut next, mut found) = (range.start, Vec::new());
     while next < range.end {
@@ -26,10 +26,10 @@ pub fn cover(range: Range<u64>) -> Vec<Subtree> {
     found
 }
 
-/// The hash over a range of entries that is one side of a node.
+/// Computes the hash of the tree node that spans `range`. `subtree` supplies the hashes of complete subtrees.
 ///
 /// # Errors
-/// What `subtree` says, which tells hashes.
+/// Returns any error from `subtree`.
 ///
 /// # Panics
 /// If the range is empty.
@@ -39,12 +39,12 @@ pub fn range_hash<E>(range: Range<u64>, mut subtree: impl FnMut(Subtree) -> Resu
     hashes.try_fold(last, |right, left| Ok(node_hash(&left?, &right)))
 }
 
-/// Where a range of entries is cut: at the largest power of two below its length.
+/// Returns the index at which RFC 9162 splits a range: after the largest power of two below its length.
 fn cut(range: &Range<u64>) -> u64 {
     range.start + (1 << (range.end - range.start - 1).ilog2())
 }
 
-/// What an entry's inclusion proof in a tree of this size consists of, the leaf's neighbour first.
+/// Returns the ranges whose hashes form the inclusion proof of entry `index`, starting with the leaf's sibling.
 pub fn inclusion(index: u64, size: u64) -> Vec<Range<u64>> {
     let (mut range, mut found) = (0..size, Vec::new());
     while range.end - range.start > 1 {
@@ -58,7 +58,7 @@ pub fn inclusion(index: u64, size: u64) -> Vec<Range<u64>> {
     found
 }
 
-/// What the proof consists of that the tree of the size `old` is the beginning of that of `size`.
+/// Returns the ranges whose hashes prove that the tree of size `old` is a prefix of the tree of size `size`.
 pub fn consistency(old: u64, size: u64) -> Vec<Range<u64>> {
     if old == 0 || old >= size {
         return Vec::new();
@@ -71,7 +71,7 @@ pub fn consistency(old: u64, size: u64) -> Vec<Range<u64>> {
         found.push(there);
         range = here;
     }
-    // Who checks it has the old root.
+    // Omit the range if it is the entire old tree, since the verifier already has that root.
     if range.start > 0 {
         found.push(range);
     }
@@ -79,7 +79,7 @@ pub fn consistency(old: u64, size: u64) -> Vec<Range<u64>> {
     found
 }
 
-/// Whether a proof shows that a tree with this root and size has this leaf at this index.
+/// Verifies an inclusion proof: that the tree with this root and size has `leaf` at `index`.
 pub fn includes(root: &Hash, size: u64, index: u64, leaf: &Hash, proof: &[Hash]) -> bool {
     if index >= size {
         return false;
@@ -102,7 +102,7 @@ pub fn includes(root: &Hash, size: u64, index: u64, leaf: &Hash, proof: &[Hash])
     last == 0 && hash == *root
 }
 
-/// Whether a proof shows that the tree with the root and size `old` is the beginning of `new`.
+/// Verifies a consistency proof: that the tree `old` is a prefix of the tree `new`. Each is a root and a size.
 pub fn is_consistent(old: (&Hash, u64), new: (&Hash, u64), proof: &[Hash]) -> bool {
     if old.1 == new.1 {
         return proof.is_empty() && old.0 == new.0;
@@ -115,7 +115,7 @@ pub fn is_consistent(old: (&Hash, u64), new: (&Hash, u64), proof: &[Hash]) -> bo
         (at, last) = (at >> 1, last >> 1);
     }
     let mut proof = proof.iter();
-    // A complete old tree is a node of the new one.
+    // If the old size is a power of two, the old root is a node of the new tree, and is not in the proof.
     let first = if old.1.is_power_of_two() { Some(old.0) } else { proof.next() };
     let Some(first) = first else { return false };
     let (mut before, mut after) = (*first, *first);
@@ -169,9 +169,9 @@ mod tests {
         }
     }
 
-    /// The leaves of Certificate Transparency's public test suites, and proofs that these have.
+    /// Uses the leaves and proofs of the public Certificate Transparency test vectors.
     #[test]
-    fn known_proofs() {
+    fn proofs_match_certificate_transparency_vectors() {
         let leaves: [&[u8]; 8] = [
             b"",
             b"\x00",
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn proofs_of_every_size_hold_and_hold_for_nothing_else() {
+    fn proofs_verify_only_for_correct_inputs_at_every_size() {
         let leaves: Vec<Hash> = (0..70_u8).map(|n| leaf_hash(&[&[n]])).collect();
         let tree = Tree::of(leaves.clone());
         for size in 1..=70_u64 {

@@ -1,11 +1,11 @@
-//! The Merkle tree of a record of which only some entries are present, as in an export of selected rooms. Hashes of
+//! The Merkle tree of an audit log of which only some entries are present, as in an export of selected rooms. Hashes of
 //! complete subtrees fill the gaps.
 
 use hansard_domain::tree::{Frontier, Hash};
 
 use crate::proof::{Subtree, cover};
 
-/// The subtrees that stand for all that is not there, left to right. `there`: indexes of entries, ascending.
+/// Returns the subtrees that cover all absent entries, from left to right. `present` must be in ascending order.
 pub fn gaps(there: impl IntoIterator<Item = u64>, size: u64) -> Vec<Subtree> {
     let (mut next, mut found) = (0, Vec::new());
     for index in there {
@@ -16,32 +16,34 @@ pub fn gaps(there: impl IntoIterator<Item = u64>, size: u64) -> Vec<Subtree> {
     found
 }
 
-/// The Merkle tree of a record with missing entries. `fill` has the hashes of [`gaps`], in their order.
+/// The Merkle tree of an audit log with absent entries. `fill` yields the hashes of the subtrees from [`gaps`], in
+/// order.
 pub struct SparseTree<I> {
     tree: Frontier,
     fill: I,
 }
 
 impl<I: Iterator<Item = Hash>> SparseTree<I> {
-    /// Nothing is there yet.
+    /// Creates an empty tree.
     pub fn new(fill: I) -> Self {
         Self { tree: Frontier::default(), fill }
     }
 
-    /// How far it has come.
+    /// Returns the number of entries covered so far.
     pub fn size(&self) -> u64 {
         self.tree.size()
     }
 
-    /// The root so far.
+    /// Returns the root of the entries covered so far.
     pub fn root(&self) -> Hash {
         self.tree.root()
     }
 
-    /// Takes in consecutive leaves, of which the first has this index. False: hashes are missing before it. `leaves` is empty afterwards.
+    /// Appends consecutive leaves that start at index `first`, and empties `leaves`. Returns false if there are too few
+    /// hashes to fill the gap before them.
     ///
     /// # Panics
-    /// If the index is below the size.
+    /// If `first` is below the current size.
     pub fn push(&mut self, first: u64, leaves: &mut Vec<Hash>) -> bool {
         assert!(first >= self.size(), "leaves come in order");
         let filled = self.fill_to(first);
@@ -51,7 +53,7 @@ impl<I: Iterator<Item = Hash>> SparseTree<I> {
         filled
     }
 
-    /// The root at this size; none if hashes are missing, or left over.
+    /// Fills the last gap up to `size`, and returns the root. Returns `None` if there are too few or too many hashes.
     pub fn finish(mut self, size: u64) -> Option<Hash> {
         let whole = self.size() <= size && self.fill_to(size) && self.fill.next().is_none();
         whole.then(|| self.tree.root())
@@ -72,7 +74,7 @@ mod tests {
     use hansard_domain::tree::{leaf_hash, node_hash};
 
     #[test]
-    fn some_entries_and_the_hashes_between_them_have_the_root_of_all() {
+    fn sparse_tree_has_same_root_as_full_tree() {
         let leaves: Vec<Hash> = (0..100_u8).map(|n| leaf_hash(&[&[n]])).collect();
         fn hash(leaves: &[Hash]) -> Hash {
             match leaves {

@@ -3,32 +3,32 @@
 use hansard_domain::Header;
 use hansard_domain::sealed::Commitment;
 
-/// Hashes of a full tile, and entries of a full bundle.
+/// The number of hashes in a full tile, and of entries in a full bundle.
 const WIDTH: u64 = 256;
 
-/// A tile of hashes: those of consecutive complete subtrees, 2^(8 * `level`) entries each.
+/// A tile: the hashes of consecutive complete subtrees of 2^(8 * `level`) entries each.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Tile {
-    /// Its level.
+    /// Tiles of level 0 hold leaf hashes.
     pub level: u32,
-    /// Its place in the level.
+    /// The position within the level.
     pub index: u64,
-    /// How many hashes it has, 1 to 256.
+    /// The number of hashes, from 1 to 256.
     pub width: u64,
 }
 
 impl Tile {
-    /// Where it is, below the log's own address.
+    /// Returns the tile's path, relative to the log's root.
     pub fn path(&self) -> String {
         format!("tile/{}/{}", self.level, self.place())
     }
 
-    /// Where the bundle of entries is whose leaves a tile of level 0 has.
+    /// Returns the path of the entry bundle that corresponds to this level-0 tile.
     pub fn entries_path(&self) -> String {
         format!("tile/entries/{}", self.place())
     }
 
-    /// The height of its subtrees, and the place of the first among those of its height.
+    /// Returns the height of the tile's subtrees, and the index of its first subtree.
     pub fn subtrees(&self) -> (u32, u64) {
         (8 * self.level, self.index * WIDTH)
     }
@@ -44,7 +44,7 @@ impl Tile {
     }
 }
 
-/// The tiles that a log of this size has and one of the size `old` had not, level by level.
+/// Returns the tiles that are new or wider after a log grows from `old` to `size` entries, level by level.
 pub fn new_tiles(old: u64, size: u64) -> Vec<Tile> {
     let mut tiles = Vec::new();
     for level in 0..u64::BITS / 8 {
@@ -59,7 +59,7 @@ pub fn new_tiles(old: u64, size: u64) -> Vec<Tile> {
     tiles
 }
 
-/// Adds an entry to a bundle. What it says is no more than opaque ids, times and hashes.
+/// Appends an entry to a bundle. The entry reveals only opaque ids, times and hashes.
 pub fn push_entry(bundle: &mut Vec<u8>, header: &Header, commitment: &Commitment) {
     let header = header.encode();
     let len = u16::try_from(header.len() + commitment.0.len()).expect("headers are short");
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn tiles_are_where_the_specification_has_them() {
+    fn tile_paths_match_specification() {
         let path = |level, index, width| Tile { level, index, width }.path();
         assert_eq!(path(0, 1_234_067, 256), "tile/0/x001/x234/067");
         assert_eq!(path(1, 0, 17), "tile/1/000.p/17");
@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_has_the_tiles_of_the_specifications_example() {
+    fn new_tiles_match_specification_example() {
         let tiles = new_tiles(0, 70_000);
         let of = |level| tiles.iter().filter(|tile| tile.level == level).collect::<Vec<_>>();
         assert_eq!((of(0).len(), of(0)[273].width), (274, 112));
@@ -89,6 +89,6 @@ mod tests {
         assert_eq!(new_tiles(256, 256), []);
         let later = new_tiles(70_000, 70_001);
         assert_eq!(later, [Tile { level: 0, index: 273, width: 113 }]);
-        assert_eq!(new_tiles(255, 257).len(), 3, "the full one, the next, and the first above them");
+        assert_eq!(new_tiles(255, 257).len(), 3, "the full tile, the next tile, and the first tile of level 1");
     }
 }

@@ -10,27 +10,27 @@ use crate::note::{Note, NoteError};
 use crate::proof::includes;
 
 const TITLE: &str = "c2sp.org/tlog-proof@v1\n";
-/// Hashes of a proof: a tree with more levels has more entries than there can be.
+/// The maximum number of hashes in a proof. A deeper tree would have more than 2^64 entries.
 const MAX_HASHES: usize = 64;
 
 /// The proof that one entry is included in a signed checkpoint.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TlogProof {
-    /// What whoever made it adds for whoever checks it; nothing of it is proved by being there.
+    /// Additional data from the proof's author. The proof does not authenticate it.
     pub extra: Option<String>,
     /// The entry's index.
     pub index: u64,
-    /// The inclusion proof, the leaf's neighbour first.
+    /// The inclusion proof, starting with the leaf's sibling.
     pub hashes: Vec<Hash>,
-    /// The checkpoint that it leads to, as it was signed.
+    /// The signed checkpoint against which the entry is proved.
     pub note: String,
 }
 
 impl TlogProof {
-    /// Reads one.
+    /// Parses a proof.
     ///
     /// # Errors
-    /// It is none.
+    /// Fails if the text is not in the tlog-proof format.
     pub fn parse(text: &str) -> Result<Self, NoteError> {
         let wrong = NoteError::Malformed("not in the tlog-proof format");
         let (head, note) = text.strip_prefix(TITLE).and_then(|rest| rest.split_once("\n\n")).ok_or(wrong.clone())?;
@@ -49,10 +49,10 @@ impl TlogProof {
         Ok(Self { extra: extra.flatten(), index, hashes, note: note.to_owned() })
     }
 
-    /// The checkpoint, if the tree that it speaks of has this leaf at the index.
+    /// Returns the checkpoint if its tree has `leaf` at the proof's index. Does not verify the signatures.
     ///
     /// # Errors
-    /// There is no checkpoint in it.
+    /// Fails if the checkpoint is malformed.
     pub fn leads_to(&self, leaf: &Hash) -> Result<Option<(Note, Checkpoint)>, NoteError> {
         let note = Note::parse(&self.note)?;
         let checkpoint = Checkpoint::parse(&note.text)?;
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_proof_is_a_text_of_its_own_and_is_read_again() {
+    fn proof_round_trips_through_text() {
         let note = "x\n1\ny\n\n\u{2014} a AAAAAQID\n".to_owned();
         let mut proof = TlogProof { extra: None, index: 7, hashes: vec![[0; 32]], note };
         let text = proof.to_string();
