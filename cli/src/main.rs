@@ -1,4 +1,4 @@
-//! The one binary, `hansard`: servers, a cluster for development, and the commands of people and operators.
+//! The `hansard` binary: the servers, the development cluster, and the commands for users and operators.
 
 mod args;
 mod audit;
@@ -33,7 +33,7 @@ use output::print;
 const _: () = assert!(!hansard_domain::bug::PLANTED, "bugs that are planted for the simulation must not ship");
 
 fn main() -> ExitCode {
-    // clap itself ends the process with 2 (usage) or, for --help, 0.
+    // clap exits by itself, with status 2 for a usage error and 0 for `--help`.
     let cli = args::parse();
     match run(cli.command) {
         Ok(exit) => exit.into(),

@@ -1,5 +1,5 @@
-//! The Unix socket on which a node reports its status to its own user, the owner of its directory, and root. It needs
-//! no token, no router and no quorum.
+//! The Unix socket on which a node reports its status. Only the node's own user, the owner of its data directory and
+//! root may connect. It needs no token, router or quorum.
 
 use std::fs;
 use std::io;
@@ -18,14 +18,14 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
 
-/// The socket's file in the data directory, on systems without abstract sockets. Earlier releases use it everywhere.
+/// The socket file in the data directory, on systems without abstract sockets. Earlier releases use it on all systems.
 const SOCKET: &str = "status.sock";
 
 /// How long either side waits for the other.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// The abstract socket of a data directory's node. It has no file, which a killed node would leave behind and which
-/// would trouble programs that copy the directory.
+/// Returns the abstract socket address of the node that uses this data directory. An abstract socket has no file, which
+/// a killed node would leave behind and which would disturb programs that copy the directory.
 #[cfg(target_os = "linux")]
 fn address(data: &Path) -> io::Result<SocketAddr> {
     use std::os::linux::net::SocketAddrExt;
@@ -38,19 +38,19 @@ fn address(data: &Path) -> io::Result<SocketAddr> {
     SocketAddr::from_pathname(data.join(SOCKET))
 }
 
-/// Whether the peer is root, this process's user, or the owner of the directory.
+/// Returns whether the peer is root, this process's user, or the owner of the directory.
 fn is_trusted(other: &UnixStream, data: &Path) -> io::Result<bool> {
     let (uid, ours) = (other.peer_cred()?.uid(), UnixStream::pair()?.0.peer_cred()?.uid());
     Ok(uid == 0 || uid == ours || uid == fs::metadata(data)?.uid())
 }
 
-/// Answers each trusted connection with the node's status, until the process ends.
+/// Spawns a task that sends the node's status to each trusted connection, until the process exits.
 ///
 /// # Errors
-/// The socket can't be created.
+/// Fails if the socket cannot be created.
 pub(crate) fn serve(data: &Path, inspector: Inspector, settings: String) -> io::Result<()> {
     match fs::remove_file(data.join(SOCKET)) {
-        // An earlier process has left it.
+        // A previous process may have left a socket file. It is not an error if there is none.
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
@@ -64,14 +64,14 @@ pub(crate) fn serve(data: &Path, inspector: Inspector, settings: String) -> io::
             }
             let Some(look) = inspector.report() else { return };
             let text = status_json(look, &inspector, &settings).to_string();
-            // A peer that does not read in time gets no answer.
+            // A peer that does not read in time gets no response.
             let _ = tokio::time::timeout(PATIENCE, peer.write_all(text.as_bytes())).await;
         }
     });
     Ok(())
 }
 
-/// A connection to the node of a data directory.
+/// Connects to the node that uses this data directory.
 async fn connect(data: &Path) -> io::Result<UnixStream> {
     let Ok(stream) = net::UnixStream::connect_addr(&address(data)?) else {
         return UnixStream::connect(data.join(SOCKET)).await;
@@ -106,10 +106,10 @@ fn job_json(job: &Job) -> Value {
     json!({ "name": job.name, "purpose": job.purpose, "periodSeconds": job.period.map(|period| period.as_secs_f64()) })
 }
 
-/// Asks the node that runs on this directory for its status.
+/// Requests the status of the node that runs on this directory.
 ///
 /// # Errors
-/// The node does not answer, or none runs; in the latter case the error describes the directory.
+/// Fails if the node does not respond, or if no node is running. In the latter case, the error describes the directory.
 pub(crate) async fn query(data: &Path) -> Result<Value> {
     fs::metadata(data).with_context(|| format!("cannot access the data directory {}", data.display()))?;
     let read = async {
@@ -124,7 +124,7 @@ pub(crate) async fn query(data: &Path) -> Result<Value> {
     }
 }
 
-/// Describes a data directory on which no node answers.
+/// Describes a data directory on which no node responds.
 fn absent(data: &Path) -> Result<String> {
     let place = data.display();
     let disk = RealDisk::new(data);
@@ -144,7 +144,7 @@ fn absent(data: &Path) -> Result<String> {
     })
 }
 
-/// The cluster in an answer, as clients get it.
+/// Extracts the cluster status from a node's response, in the form that clients receive.
 pub(crate) fn cluster_of(answer: &Value) -> Option<GetClusterStatusResponse> {
     json::decode(&answer.get("cluster").filter(|cluster| !cluster.is_null())?.to_string()).ok()
 }

@@ -1,4 +1,4 @@
-//! Translates between the ids of people and rooms and the names that users type, by asking a router.
+//! Translates between user and room ids and the names that users type, by querying a router.
 
 pub(crate) mod offices;
 pub(crate) mod people;

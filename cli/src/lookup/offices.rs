@@ -1,4 +1,4 @@
-//! Warns about offices that have not received a change which takes access away.
+//! Warns about offices that have not yet received a change that revokes access.
 
 use hansard_client::v1::UnreachedOffice;
 use hansard_client::{Client, ClientError};
@@ -6,7 +6,8 @@ use hansard_proto::reason;
 
 use crate::output::render;
 
-/// Prints a warning for each such office. The change itself is committed, so nothing here fails the command.
+/// Prints a warning for each office that has not received the change. The change is already committed, so no error here
+/// fails the command.
 pub(crate) async fn warn_of_unreached(client: &Client) {
     match client.unreached_offices().await {
         Ok(offices) => offices.iter().for_each(|office| eprintln!("warning: {}", warning(office))),

@@ -1,4 +1,4 @@
-//! Finds the names behind person ids, in cached batches, and the ids behind names.
+//! Resolves user ids to names, in cached batches, and names to user ids.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -16,27 +16,28 @@ use unicode_normalization::UnicodeNormalization;
 use super::suggestions::Suggestions;
 use crate::exit::Failure;
 
-/// How long output waits for names; without them ids are shown.
+/// How long output waits for a name lookup before it shows ids instead.
 const PATIENCE: Duration = Duration::from_secs(3);
-/// How many names are kept.
+/// The maximum number of cached names.
 const MOST: usize = 100_000;
-/// How many ids one call may ask for, and how many people a page holds.
+/// The maximum number of ids per call, and of users per page.
 const BATCH: usize = 1_000;
 
-/// The display names of people by id. It is emptied when it grows beyond [`MOST`].
+/// A cache of display names by user id. It is cleared when it would exceed [`MAX_CACHED_NAMES`].
 #[derive(Default)]
 pub(crate) struct NameCache {
     by_id: HashMap<String, String>,
 }
 
 impl NameCache {
-    /// Learns the names of all people whom these events speak of.
+    /// Fetches the names of all users that these events refer to.
     pub(crate) async fn learn_events(&mut self, client: &Client, events: &[Event]) {
         let people = events.iter().flat_map(|event| [&event.sender, &event.person, &event.released_by]);
         self.learn(client, people.map(String::as_str)).await;
     }
 
-    /// Learns these people's names. A failure is no reason to show nothing; it is tried again with the next batch.
+    /// Fetches the names that are not cached yet. Failures are ignored so that output can continue, and a later call
+    /// retries the missing ids.
     pub(crate) async fn learn(&mut self, client: &Client, ids: impl Iterator<Item = &str>) {
         let new: HashSet<_> = ids.filter(|id| !id.is_empty() && !self.by_id.contains_key(*id)).collect();
         let new: Vec<String> = new.into_iter().map(str::to_owned).collect();
@@ -50,12 +51,12 @@ impl NameCache {
         }
     }
 
-    /// A person's name, if it is known.
+    /// Returns a user's name, if it is cached.
     pub(crate) fn get(&self, id: &str) -> Option<&str> {
         self.by_id.get(id).map(String::as_str)
     }
 
-    /// A person's name, or what can be shown in its place.
+    /// Returns a user's name, falling back to the start of the id, or to `(system)` for an empty id.
     pub(crate) fn show<'a>(&'a self, id: &'a str) -> &'a str {
         match self.get(id) {
             Some(name) => name,
@@ -65,14 +66,15 @@ impl NameCache {
     }
 }
 
-/// A person's id, and a name that others can type: the subject, or the user name if the subject is opaque.
+/// Returns a user's id and a name that others can type: the token subject, or the user name if the subject is opaque.
 fn display_name(person: Person) -> (String, String) {
     let Person { id, subject, user_name, name, .. } = person;
     let names = [Some(subject.clone()).filter(|subject| !is_opaque(subject)), Some(user_name), Some(name)];
     (id, names.into_iter().flatten().find(|name| !name.is_empty()).unwrap_or(subject))
 }
 
-/// Whether a subject is a generated id that says nothing to people, as those of Entra, Google, Okta and invitations.
+/// Returns whether a subject is a generated id that means nothing to a reader, as those from Entra, Google, Okta and
+/// invitations are.
 fn is_opaque(subject: &str) -> bool {
     let plain: String = subject.chars().filter(|c| *c != '-').collect();
     let is_uuid = matches!(subject.len(), 32 | 36) && is_id(&plain);
@@ -80,17 +82,18 @@ fn is_opaque(subject: &str) -> bool {
     is_uuid || is_number || subject.len() == 20 && subject.starts_with("00u")
 }
 
-/// Normalizes a name to NFC: Unicode can write an ë as one character, or as an e and two dots.
+/// Normalises a name to NFC, because Unicode can encode ë as one character or as an e and a combining mark.
 pub(crate) fn normalized(name: &str) -> String {
     name.nfc().collect()
 }
 
-/// Whether a text is an id, and no name.
+/// Returns whether the text is an id (32 hexadecimal digits) rather than a name.
 pub(crate) fn is_id(text: &str) -> bool {
     text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// The id of a person who is given by id or by subject. An unknown subject is an error, so a typo creates no person.
+/// Resolves an id or a token subject to a user id. An unknown subject is an error, so that a typo does not create a
+/// user.
 pub(crate) async fn person_id(client: &Client, person: &str) -> Result<String> {
     find(client, person).await?.map_err(|near| {
         Failure::not_found(format!("user {person:?} not found; see `hansard people`{}", near.question())).into()
@@ -117,7 +120,8 @@ async fn check_account(client: &Client, name: &str, id: &str) -> Result<Option<S
     if !found.iter().any(|user| user.name.is_empty() && user.user_name.is_empty()) {
         return Ok(None);
     }
-    // The search finds prefixes in a company of any size. The first page of all users adds misspellings.
+    // The search finds prefix matches in a company of any size. The first page of all users adds candidates for
+    // misspellings.
     let mut candidates = client.find_people(name, 100, "").await?.people;
     candidates.extend(client.people(BATCH as i32, "").await?.people);
     Ok(wrong_account_warning(name, id, &candidates))
@@ -133,7 +137,7 @@ fn wrong_account_warning(name: &str, id: &str, candidates: &[Person]) -> Option<
     (!question.is_empty()).then(|| format!("warning: {name:?} has no profile and may never have signed in{question}"))
 }
 
-/// The ids of several people, in their order.
+/// Resolves several users to their ids, preserving the order.
 pub(crate) async fn person_ids(client: &Client, people: &[String]) -> Result<Vec<String>> {
     let mut ids = Vec::with_capacity(people.len());
     for person in people {
@@ -156,7 +160,7 @@ pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<Strin
     Ok(made.id)
 }
 
-/// The id of somebody who is known, or names that are close.
+/// Returns the id of an existing user, or else suggestions of similar names.
 async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestions>> {
     if is_id(person) {
         return Ok(Ok(person.to_ascii_lowercase()));
@@ -210,13 +214,13 @@ mod tests {
     }
 
     #[test]
-    fn tells_ids_from_subjects() {
+    fn ids_are_distinguished_from_subjects() {
         assert!(is_id("0123456789abcdef0123456789ABCDEF"));
         assert!(!is_id("alice") && !is_id("0123456789abcdef0123456789abcdeg"));
     }
 
     #[test]
-    fn people_go_by_names_that_can_be_typed() {
+    fn display_name_avoids_opaque_subjects() {
         let shown = |subject: &str, user_name: &str, name: &str| {
             let (subject, user_name, name) = (subject.into(), user_name.into(), name.into());
             display_name(Person { subject, user_name, name, ..Person::default() }).1
@@ -229,7 +233,7 @@ mod tests {
     }
 
     #[test]
-    fn shows_something_for_everybody() {
+    fn unknown_user_is_shown_as_id_prefix() {
         let mut names = NameCache::default();
         names.by_id.insert("a".repeat(32), "alice".into());
         assert_eq!(names.show(&"a".repeat(32)), "alice");

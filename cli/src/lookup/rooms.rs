@@ -1,5 +1,5 @@
-//! Finds rooms by title: a room's name, or the other people's names for a direct room or a group talk. A title stands
-//! for the id if only one of the user's rooms has it.
+//! Finds rooms by title. The title is a room's name, or the other members' names for a DM or group DM. A title can
+//! replace the id if only one of the user's rooms has it.
 
 use std::collections::HashMap;
 
@@ -14,10 +14,10 @@ use super::suggestions::Suggestions;
 use crate::exit::Failure;
 use crate::output::{render, waiting::waiting_for};
 
-/// How many rooms a page asks for.
+/// The number of rooms to request per page.
 const PAGE: i32 = 1_000;
 
-/// All rooms that a filter leaves, page by page.
+/// Fetches all rooms that match the filter.
 pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Room>> {
     let (mut rooms, mut token) = (Vec::new(), String::new());
     loop {
@@ -31,7 +31,7 @@ pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Roo
     }
 }
 
-/// What these rooms are called, by id.
+/// Returns the titles of the rooms, keyed by room id.
 pub(crate) async fn titles(client: &Client, rooms: &[Room]) -> HashMap<String, String> {
     let mut names = NameCache::default();
     names.learn(client, rooms.iter().flat_map(|room| room.peers.iter().chain([&room.peer])).map(String::as_str)).await;
@@ -44,20 +44,20 @@ pub(crate) async fn titles(client: &Client, rooms: &[Room]) -> HashMap<String, S
     rooms.iter().map(|room| (room.id.clone(), title(room))).collect()
 }
 
-/// The title of a group talk with these people. It always has a comma, so that a talk in which one other person is left
-/// is not taken for the direct room with them.
+/// Returns the title of a group DM with these users. The title always contains a comma, so that a group DM with only
+/// one other member is not mistaken for the DM with that user.
 fn group_title<'a>(people: impl Iterator<Item = &'a str>) -> String {
     let mut people: Vec<String> = people.map(|name| normalized(name.trim())).collect();
     people.sort_unstable();
     people.join(",") + if people.len() < 2 { "," } else { "" }
 }
 
-/// The id of one's own room that is given by id or by name.
+/// Resolves an id or a title to the id of one of the caller's rooms.
 pub(crate) async fn room_id(client: &Client, room: &str) -> Result<String> {
     find(client, room, RoomFilter::Joined).await
 }
 
-/// The same for a room that one may enter.
+/// Resolves an id or a title to the id of a public room.
 pub(crate) async fn public_room_id(client: &Client, room: &str) -> Result<String> {
     find(client, room, RoomFilter::Public).await
 }
@@ -78,7 +78,7 @@ async fn find(client: &Client, room: &str, filter: RoomFilter) -> Result<String>
 fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -> Result<String, Failure> {
     let mut wanted = normalized(room);
     if room.contains(',') && !titles.values().any(|title| normalized(title) == wanted) {
-        // The people of a group talk may be named in any order.
+        // The members of a group DM may be named in any order.
         wanted = group_title(room.split(','));
     }
     let mut same: Vec<&str> =
@@ -89,7 +89,7 @@ fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -
         [] => {
             let mut near = Suggestions::to(room);
             titles.values().for_each(|title| near.consider(title));
-            // The exit code is "refused" rather than "not found", as it has always been: scripts rely on it.
+            // The exit code is "refused" rather than "not found", because scripts rely on it.
             Err(Failure::refused(format!("no {whose} is named {room:?}; see `{list}`{}", near.question())))
         }
         _ => Err(Failure::usage(format!(
@@ -106,7 +106,7 @@ mod tests {
     use crate::exit::Exit;
 
     #[test]
-    fn a_group_talk_goes_by_its_people_and_is_no_direct_room() {
+    fn group_dm_title_is_distinct_from_dm_title() {
         let group = |people: &str| group_title(people.split(' '));
         let titles = [("a", group("carol bob")), ("b", group("bob")), ("c", "bob".into()), ("d", "sales, east".into())];
         let titles = titles.map(|(id, title)| (id.to_owned(), title)).into();
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_stands_for_one_room_or_for_none() {
+    fn room_name_resolves_only_if_unique() {
         let titles: HashMap<String, String> = [("a", "ops"), ("b", "ops"), ("c", "Zo\u{eb}"), ("d", "general")]
             .map(|(id, title)| (id.to_owned(), title.to_owned()))
             .into();

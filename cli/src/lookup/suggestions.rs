@@ -1,32 +1,34 @@
-//! "Did you mean" suggestions for a name that was not found: names with a typo, or names that begin with it.
+//! "Did you mean" suggestions for a name that was not found: known names that differ by a typo, or that start with it.
 
-/// How many names are suggested at most.
+/// The maximum number of suggestions.
 const MOST: usize = 3;
-/// How many letters of a name may be wrong, missing or too many, and how many letters it takes to allow one.
-const WRONG: (usize, usize) = (2, 3);
+/// The maximum edit distance between the wanted name and a suggestion.
+const MAX_EDITS: usize = 2;
+/// One edit is allowed per this many characters of the name. It is also the minimum length for a prefix match.
+const CHARS_PER_EDIT: usize = 3;
 
 /// The closest names among those considered so far.
 pub(crate) struct Suggestions {
     wanted: String,
-    /// The closest first.
+    /// Pairs of an edit distance and a name, closest first.
     found: Vec<(usize, String)>,
 }
 
 impl Suggestions {
-    /// Names that are close to this one.
+    /// Starts collecting suggestions for `wanted`.
     pub(crate) fn to(wanted: &str) -> Self {
         Self { wanted: wanted.to_lowercase(), found: Vec::new() }
     }
 
-    /// Considers a name.
+    /// Adds `name` to the suggestions if it is close enough.
     pub(crate) fn consider(&mut self, name: &str) {
         let lower = name.to_lowercase();
         let letters = self.wanted.chars().count();
-        let allowed = (letters / WRONG.1).min(WRONG.0);
-        let distance = match lower.starts_with(&self.wanted) && letters >= WRONG.1 {
+        let allowed = (letters / CHARS_PER_EDIT).min(MAX_EDITS);
+        let distance = match lower.starts_with(&self.wanted) && letters >= CHARS_PER_EDIT {
             true => 0,
-            // Most names are told apart by their lengths.
-            false if lower.len().abs_diff(self.wanted.len()) > 4 * WRONG.0 => return,
+            // Skip the distance computation if the lengths differ too much, which is true of most names.
+            false if lower.len().abs_diff(self.wanted.len()) > 4 * MAX_EDITS => return,
             false => strsim::damerau_levenshtein(&lower, &self.wanted),
         };
         if distance <= allowed && !self.found.iter().any(|(_, known)| known == name) {
@@ -36,7 +38,7 @@ impl Suggestions {
         }
     }
 
-    /// A question to put behind what went wrong; empty if no name is close.
+    /// Returns the "did you mean" text to append to an error message, or an empty string if no name is close.
     pub(crate) fn question(&self) -> String {
         let names: Vec<String> = self.found.iter().map(|(_, name)| format!("{name:?}")).collect();
         if names.is_empty() { String::new() } else { format!("; did you mean {}?", names.join(" or ")) }
@@ -54,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn tells_typos_and_beginnings() {
+    fn suggests_names_for_typos_and_prefixes() {
         let people = ["alice", "bob", "carol", "zoe@example.com"];
         assert_eq!(question("bbo", &["bob", "bob"]), "; did you mean \"bob\"?");
         assert_eq!(question("Alcie", &people), "; did you mean \"alice\"?");

@@ -2,16 +2,17 @@
 
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-/// More than any process of ours needs. Some systems allow a thousand million, for which the kernel would keep tables.
+/// The highest limit to request, which is more than any Hansard process needs. Some systems allow a billion
+/// descriptors, for which the kernel would allocate tables.
 const ENOUGH: u64 = 1 << 20;
 
-/// Raises the soft limit as far as the system allows, and returns the limit in force. Many systems start at 1,024,
-/// which a router uses up with its first thousand people.
+/// Raises the soft limit as far as the system allows, and returns the limit in effect. Many systems start at 1,024,
+/// which a router exhausts with its first thousand users.
 pub(crate) fn raise() -> u64 {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let wanted = maximum.unwrap_or(ENOUGH).min(ENOUGH);
     let now = current.unwrap_or(u64::MAX);
-    // If raising fails, the process goes on with the lower limit, which its first log line shows.
+    // If this fails, the process continues with the lower limit, which its first log line shows.
     if now < wanted && setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), maximum }).is_ok() {
         return wanted;
     }

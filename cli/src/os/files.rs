@@ -1,4 +1,4 @@
-//! Writes small files atomically, and makes private directories.
+//! Writes small files atomically, and creates private directories.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write;
@@ -7,17 +7,17 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-/// Writes `path` at once, readable by everybody who may enter the directory.
+/// Writes a file atomically, readable by every user who can access its directory.
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<()> {
     replace(path, bytes, 0o644)
 }
 
-/// Writes `path` at once, readable by its owner alone.
+/// Writes a file atomically, readable only by its owner.
 pub(crate) fn write_private(path: &Path, bytes: &[u8]) -> Result<()> {
     replace(path, bytes, 0o600)
 }
 
-/// Makes a directory that its owner alone may enter.
+/// Creates a directory that only its owner can access.
 pub(crate) fn private_directory(path: &Path) -> Result<()> {
     fs::DirBuilder::new()
         .recursive(true)
@@ -30,7 +30,7 @@ fn replace(path: &Path, bytes: &[u8], mode: u32) -> Result<()> {
     let mut beside = path.as_os_str().to_owned();
     beside.push(format!(".{}", std::process::id()));
     let beside = PathBuf::from(beside);
-    // A leftover of an earlier process with this id may have another mode.
+    // Remove any temporary file of an earlier process with the same pid, because it may have different permissions.
     let _ = fs::remove_file(&beside);
     let write = || -> std::io::Result<()> {
         let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&beside)?;

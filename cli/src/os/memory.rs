@@ -1,7 +1,8 @@
 //! Turns transparent huge pages off for the servers.
 
-/// Asks the kernel for small pages. Buffers come and go by the kilobyte: huge pages are zeroed by two megabytes to hold little, which
-/// costs a third more memory and 5 % of a busy node's time. A kernel that has no say in it changes nothing.
+/// Disables transparent huge pages for this process. The servers allocate and free buffers of a few kilobytes, while
+/// the kernel zeroes a huge page two megabytes at a time. That costs a third more memory and 5 % of a busy node's time.
+/// Does nothing if the kernel does not support the setting.
 pub(crate) fn use_small_pages() {
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::thread::disable_transparent_huge_pages(true) {

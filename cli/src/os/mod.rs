@@ -1,4 +1,4 @@
-//! What a process needs from the operating system: limits, page sizes, atomic files, and news of its parent.
+//! Operating system helpers: descriptor limits, page sizes, atomic file writes, and detection of the parent's exit.
 
 pub(crate) mod descriptors;
 pub(crate) mod files;

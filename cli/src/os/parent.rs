@@ -1,21 +1,21 @@
-//! Notices that the parent process has ended. Standard input is a pipe whose other end only the parent holds, so end of
-//! file means that the parent is gone, however it went.
+//! Detects the exit of the parent process. Standard input is a pipe whose other end only the parent holds, so end of
+//! file means that the parent has exited, for whatever reason.
 
 use std::io::Read;
 
-/// Waits on a thread of its own until standard input ends.
+/// Returns a receiver that resolves when standard input closes. A dedicated thread waits for that.
 pub(crate) fn exited() -> tokio::sync::oneshot::Receiver<()> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || {
         wait();
-        // If the receiver was dropped, the process is ending anyway.
+        // If the receiver was dropped, the process is exiting anyway.
         let _ = sender.send(());
     });
     receiver
 }
 
-/// Ends this process at once when the parent is gone. No drain: with the parent all others end too, and being killed is
-/// something that every process here must survive anyway.
+/// Makes this process exit as soon as its parent does. It does not drain, because its peers exit with the parent too,
+/// and every Hansard process must tolerate being killed anyway.
 pub(crate) fn exit_with_parent() {
     std::thread::spawn(|| {
         wait();

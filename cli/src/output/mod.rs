@@ -1,4 +1,4 @@
-//! What commands write to the terminal: lines, tables, JSON and progress.
+//! The terminal output of commands: lines, tables, JSON and progress.
 
 pub(crate) mod csv;
 pub(crate) mod print;
@@ -8,7 +8,7 @@ pub(crate) mod waiting;
 
 use clap::ValueEnum;
 
-/// How results are written.
+/// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub(crate) enum Output {
     /// Human-readable text.

@@ -1,4 +1,4 @@
-//! Writes to standard output. The reader may close the pipe at any time, as `head` does, and that is no error.
+//! Writes to standard output. The reader may close the pipe at any time, as `head` does, which is not an error.
 
 use std::borrow::Cow;
 use std::io::{self, Write};
@@ -10,10 +10,10 @@ use anyhow::Result;
 #[error("standard output was closed")]
 pub(crate) struct ReaderGone;
 
-/// Prints a line and flushes it, so that the reader of a pipe has it at once.
+/// Prints a line and flushes it, so that the reader of a pipe receives it immediately.
 ///
 /// # Errors
-/// [`ReaderGone`], or another failure of standard output, such as a full disk.
+/// Returns [`ReaderGone`] if standard output was closed, or another write error, such as a full disk.
 pub(crate) fn line(text: &str) -> Result<()> {
     let mut out = io::stdout().lock();
     let written = out.write_all(text.as_bytes()).and_then(|()| out.write_all(b"\n")).and_then(|()| out.flush());
@@ -23,7 +23,7 @@ pub(crate) fn line(text: &str) -> Result<()> {
     })
 }
 
-/// Quotes a word of a suggested command line, if a shell would take it apart.
+/// Quotes an argument of a suggested command line, if a shell would otherwise split or expand it.
 pub(crate) fn shell_word(text: &str) -> Cow<'_, str> {
     // Only NUL cannot be quoted, and it cannot be typed either.
     shlex::try_quote(text).unwrap_or(Cow::Borrowed(text))

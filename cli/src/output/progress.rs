@@ -9,7 +9,7 @@ use tokio::time::timeout;
 /// The interval between two progress lines.
 const EVERY: Duration = Duration::from_secs(5);
 
-/// Awaits `work` and prints `how_far` every few seconds, but only if standard error is a terminal.
+/// Awaits `work`, and prints the result of `progress` every few seconds if standard error is a terminal.
 pub(crate) async fn with_progress<T>(work: impl Future<Output = T>, how_far: impl Fn() -> String) -> T {
     let is_watched = io::stderr().is_terminal();
     let tell = || {
@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn work_goes_on_while_it_is_told_of() {
+    async fn work_continues_between_progress_callbacks() {
         let told = Semaphore::new(0);
         let work = async { told.acquire_many(3).await.map(|_| "done").unwrap() };
         assert_eq!(with_calls(Duration::from_millis(1), work, || told.add_permits(1)).await, "done");

@@ -19,7 +19,7 @@ pub(crate) fn message<M: Message + Name>(message: &M) -> anyhow::Result<()> {
     line(&json::encode_all_fields(message)?)
 }
 
-/// A message as a JSON object, fields at their default left out.
+/// Converts a message to a JSON object, omitting fields that have their default value.
 pub(crate) fn object<M: Message + Name>(message: &M) -> anyhow::Result<Map<String, Value>> {
     match serde_json::from_str(&json::encode(message)?)? {
         Value::Object(map) => Ok(map),
@@ -27,18 +27,18 @@ pub(crate) fn object<M: Message + Name>(message: &M) -> anyhow::Result<Map<Strin
     }
 }
 
-/// Columns for the seq before each event, and for the time after it.
+/// The widths of the seq and time columns of an event line.
 const SEQ: usize = 5;
 const TIME: usize = 19;
 
-/// Characters of a message that a table shows.
+/// The maximum number of characters of a message that a table shows.
 const EXCERPT: usize = 100;
 
-/// Prints a table for people.
+/// Prints a human-readable table.
 pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> anyhow::Result<()> {
     let printable = |row: Vec<String>| row.iter().map(|cell| printable(cell)).collect();
     let mut rows: Vec<Vec<String>> = rows.into_iter().map(printable).collect();
-    // Columns at the end in which nothing stands only make lines longer.
+    // Drop trailing columns that are empty in every row, because they only make the lines longer.
     let ends = rows.iter().filter_map(|row| row.iter().rposition(|cell| !cell.is_empty()));
     let columns = ends.max().map_or(headers.len(), |last| last + 1);
     rows.iter_mut().for_each(|row| row.truncate(columns));
@@ -50,28 +50,29 @@ pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>
     line(&lines.join("\n"))
 }
 
-/// Replaces control characters and bidirectional overrides, with which other people's text could trick a terminal.
+/// Replaces control characters and bidirectional overrides with spaces, so that other users' text cannot manipulate the
+/// terminal.
 pub(crate) fn printable(text: &str) -> String {
     let tricky = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     text.chars().map(|c| if tricky(c) { ' ' } else { c }).collect()
 }
 
-/// A date and time, from seconds since 1970, as the person's machine tells them.
+/// Formats seconds since the Unix epoch as a date and time in the local time zone.
 pub(crate) fn local_time(seconds: i64) -> String {
     time_at(seconds, &Local)
 }
 
-/// The same for a cell of a table, which is empty without a time.
+/// Formats a timestamp as local time for a table cell. Returns an empty string for `None`.
 pub(crate) fn time_cell(time: Option<Timestamp>) -> String {
     time.map_or_else(String::new, |time| local_time(time.seconds))
 }
 
-/// Says that what is shown of a room is as it stood at a time, seconds since 1970.
+/// Returns the note that a room's data is only current as of the given time, in seconds since the Unix epoch.
 pub(crate) fn as_of(seconds: i64) -> String {
     format!("as of {}: the room's home office is unreachable", local_time(seconds))
 }
 
-/// Formats microseconds since 1970 as UTC, for readers in other time zones.
+/// Formats microseconds since the Unix epoch as UTC, for readers in other time zones.
 pub(crate) fn utc_time(time_us: i64) -> String {
     let time = DateTime::from_timestamp_micros(time_us);
     time.map_or_else(|| format!("{time_us} us"), |time| time.format("%Y-%m-%d %H:%M:%S UTC").to_string())
@@ -82,13 +83,14 @@ fn time_at<Z: TimeZone<Offset: std::fmt::Display>>(seconds: i64, zone: &Z) -> St
     time.map_or_else(|| format!("{seconds} s"), |time| time.format("%Y-%m-%d %H:%M:%S").to_string())
 }
 
-/// Formats seconds since 1970 as local time with its offset, so that it can be compared across zones.
+/// Formats seconds since the Unix epoch as local time with its offset, so that it can be compared across zones.
 pub(crate) fn zoned_time(seconds: i64) -> String {
     let time = DateTime::from_timestamp(seconds, 0).map(|time| time.with_timezone(&Local));
     time.map_or_else(|| format!("{seconds} s"), |time| time.format("%Y-%m-%d %H:%M:%S %:z").to_string())
 }
 
-/// One line about an event: `  17 2026-03-01 12:03:04 alice  hello`. `person` is the name of whom it is about.
+/// Formats an event as one line: `  17 2026-03-01 12:03:04 alice  hello`. `person` is the name of the user whom the
+/// event affects.
 pub(crate) fn event(event: &Event, sender: &str, person: &str) -> String {
     event_at(event, local_time, sender, person)
 }
@@ -108,7 +110,7 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "message" if event.call => format!("started a call: {}", event.text),
         "message" if event.thread_seq > 0 => format!(" {}{files} (in reply to {})", event.text, event.thread_seq),
         "message" if event.changed_by_seq > 0 => format!(" {}{files} (edited in {})", event.text, event.changed_by_seq),
-        // Where nothing was said besides, the text is the files' names.
+        // A message that has only attachments uses the file names as its text.
         "message" if event.text == names(&event.files) => files,
         "message" => format!(" {}{files}", event.text),
         "file_judged" | "file_released" => judged(event),
@@ -165,12 +167,12 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
     format!("{:>SEQ$} {time} {sender} {}{held}", event.seq, printable(&what))
 }
 
-/// The sentence with which every command reports a failover's loss.
+/// Returns the sentence with which every command reports the possible data loss of a failover.
 pub(crate) fn may_be_lost(office: &str, since: &str, until: &str) -> String {
     format!("messages written in the office {} between {since} and {until} may be lost", printable(office))
 }
 
-/// The beginning of a message, and the names of its files.
+/// Returns the start of a message's text, followed by the names of its files.
 pub(crate) fn excerpt(event: &Event) -> String {
     let mut text: String = event.text.chars().take(EXCERPT).collect();
     if text.len() < event.text.len() {
@@ -180,12 +182,12 @@ pub(crate) fn excerpt(event: &Event) -> String {
     if text.is_empty() { "(deleted)".to_owned() } else { text.trim_start().to_owned() }
 }
 
-/// The names of files, as the text of a message has them in which nothing else was said.
+/// Joins the file names into the text of a message that has only attachments.
 pub(crate) fn names(files: &[File]) -> String {
     files.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join("\n")
 }
 
-/// A file's name and size, and why it can't be opened.
+/// Formats a file's name and size, and the reason if it cannot be opened.
 pub(crate) fn file(file: &File) -> String {
     let kib = file.bytes.div_ceil(1_024);
     let state = match file.state() {
@@ -212,7 +214,7 @@ fn seqs(seqs: &[u64]) -> String {
     seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
 }
 
-/// The reactions to a message, for the line after it; `*`: one's own.
+/// Formats the line of reactions below a message. `*` marks the caller's own reactions.
 pub(crate) fn reactions(counts: &[ReactionCount]) -> String {
     let shown = |count: &ReactionCount| {
         let own = if count.own { "*" } else { "" };
@@ -221,12 +223,12 @@ pub(crate) fn reactions(counts: &[ReactionCount]) -> String {
     format!("{:1$}{2}", "", SEQ + TIME + 2, counts.iter().map(shown).collect::<Vec<_>>().join("  "))
 }
 
-/// How many replies a message has, for the line after it.
+/// Formats the line with the reply count below a message.
 pub(crate) fn replies(count: u64) -> String {
     format!("{:1$}{2}", "", SEQ + TIME + 2, if count == 1 { "1 reply".to_owned() } else { format!("{count} replies") })
 }
 
-/// A role's name for people.
+/// Returns the display name of a role.
 pub(crate) fn role(number: i32) -> &'static str {
     match number {
         1 => "owner",
@@ -236,7 +238,7 @@ pub(crate) fn role(number: i32) -> &'static str {
     }
 }
 
-/// A visibility's name for people.
+/// Returns the display name of a room's visibility.
 pub(crate) fn visibility(number: i32) -> &'static str {
     match number {
         1 => "public",
@@ -254,7 +256,7 @@ fn bold(text: &str) -> String {
     }
 }
 
-/// Says on standard error that a list lacks something, if it does.
+/// Prints a note to standard error if a list is incomplete.
 pub(crate) fn note_incomplete(incomplete: bool) {
     if incomplete {
         eprintln!("note: the results are incomplete, because an office is unreachable");
@@ -273,7 +275,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shows_events_in_one_line_and_no_control_characters() {
+    fn event_is_one_line_without_control_characters() {
         let hello = Event { kind: "message".into(), seq: 3, text: "hel\u{1b}lo\u{202e}".into(), ..Event::default() };
         assert_eq!(event(&hello, "alice", ""), "    3  alice  hel lo ");
         let removed = Event { kind: "removed".into(), reason: "spam".into(), ..Event::default() };
@@ -288,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn tells_date_and_time_where_the_person_is() {
+    fn time_is_formatted_in_given_time_zone() {
         let india = chrono::FixedOffset::east_opt(5 * 3_600 + 1_800).unwrap();
         assert_eq!(time_at(86_400 + 20 * 3_600 + 4, &india), "1970-01-03 01:30:04");
         assert_eq!(time_at(i64::MAX, &india), "9223372036854775807 s");

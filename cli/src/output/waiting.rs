@@ -1,11 +1,11 @@
-//! Says what a command waits for, where it would else be silent for long.
+//! Reports what a command is waiting for, when it would otherwise be silent for a long time.
 
 use std::time::Duration;
 
-/// Longer than a failover, which nobody needs to be told of.
+/// How long a command waits before it prints a note. This is longer than a leader failover, which needs no note.
 const SILENCE: Duration = Duration::from_secs(3);
 
-/// Does the work. If that takes long, says once on standard error that it waits for `what`.
+/// Awaits `work`. If that takes long, prints once to standard error that the command is waiting for `awaited`.
 pub(crate) async fn waiting_for<T>(what: &str, work: impl Future<Output = T>) -> T {
     let mut work = std::pin::pin!(work);
     if let Ok(done) = tokio::time::timeout(SILENCE, &mut work).await {

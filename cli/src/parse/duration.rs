@@ -1,8 +1,8 @@
-//! Parses durations as people write them.
+//! Parses human-readable durations.
 
 use std::time::Duration;
 
-/// Reads `90s`, `15m`, `12h`, `30d`, or several of them in a row (`1h30m`).
+/// Parses `90s`, `15m`, `12h`, `30d`, or a combination such as `1h30m`.
 pub(crate) fn parse(text: &str) -> Result<Duration, String> {
     let wrong = || format!("invalid duration {text:?}; use a format such as 90s, 15m, 12h or 30d");
     let mut seconds = 0_u64;
@@ -28,13 +28,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn spans_are_read() {
+    fn valid_durations_parse_and_invalid_ones_fail() {
         let seconds = |text| parse(text).map(|span| span.as_secs());
         assert_eq!(seconds("90s"), Ok(90));
         assert_eq!(seconds("30d"), Ok(2_592_000));
         assert_eq!(seconds("1h30m"), Ok(5_400));
         for wrong in ["", "0s", "h", "5", "5y", "-1s", "1.5h", "999999999999999999d", "5é"] {
-            assert!(seconds(wrong).is_err(), "{wrong:?} was taken");
+            assert!(seconds(wrong).is_err(), "{wrong:?} was accepted");
         }
     }
 }

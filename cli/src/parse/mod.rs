@@ -1,4 +1,4 @@
-//! Parsers for the values that several commands take.
+//! Parsers for argument values that several commands share.
 
 pub(crate) mod duration;
 pub(crate) mod timestamp;

@@ -1,4 +1,4 @@
-//! Parses dates and times as people write them.
+//! Parses human-readable dates and times.
 
 use std::time::SystemTime;
 
@@ -7,7 +7,7 @@ use prost_types::Timestamp;
 
 use super::duration;
 
-/// Parses a date, a date with a time, or RFC 3339. Without an offset it is local time.
+/// Parses a date, a date with a time, or an RFC 3339 timestamp. A value without an offset is in local time.
 pub(crate) fn time(text: &str) -> Result<Timestamp, String> {
     let wrong = || {
         format!("invalid time {text:?}; use a format such as 2026-03-01, \"2026-03-01 12:30\" or 2026-03-01T12:30:00Z")
@@ -24,7 +24,7 @@ pub(crate) fn time(text: &str) -> Result<Timestamp, String> {
     Ok(Timestamp { seconds: time.timestamp(), nanos: time.timestamp_subsec_nanos() as i32 })
 }
 
-/// Parses a time to come, or after how long it comes.
+/// Parses a future time, given as a time or as a duration from now.
 pub(crate) fn future(text: &str) -> Result<Timestamp, String> {
     let now = SystemTime::now();
     let at = match duration::parse(text) {
@@ -42,11 +42,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_read_as_people_write_them() {
+    fn valid_times_parse_and_invalid_ones_fail() {
         assert_eq!(time("1970-01-02T00:00:00Z").map(|time| time.seconds), Ok(86_400));
         assert!(time("2026-03-01").is_ok() && time("2026-03-01 12:30").is_ok());
         for wrong in ["", "March", "2026-13-01", "12:30"] {
-            assert!(time(wrong).is_err(), "{wrong:?} was taken");
+            assert!(time(wrong).is_err(), "{wrong:?} was accepted");
         }
     }
 }

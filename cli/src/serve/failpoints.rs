@@ -1,18 +1,18 @@
-//! Shrinks a node's store when a test of the fail points has started it, so that it reaches those points soon.
+//! Shrinks the store of a node that a fail point test has started, so that the node reaches the fail points quickly.
 
 use std::sync::Arc;
 
 use hansard_node::{NodeConfig, Seams};
 use hansard_storage::{Options, RocksOptions, Store};
 
-/// Entries between two snapshots.
+/// The number of entries between two snapshots.
 const SNAPSHOT_ENTRIES: u64 = 100;
-/// Bytes of a log segment; the test's entries are far shorter than a quarter of it.
+/// The size of a log segment, in bytes. The test's entries are much smaller than a quarter of a segment.
 const SEGMENT: u64 = 512 << 10;
-/// Set where the disk is to look full.
+/// The environment variable that makes the disk appear full.
 const FULL: &str = "FAILPOINTS_FULL_DISK";
 
-/// Changes what such a node is started with; every other one stays as it ships.
+/// Adjusts the configuration of a node that a fail point test has started. Any other node is left unchanged.
 pub(super) fn prepare(config: NodeConfig, seams: Seams) -> (NodeConfig, Seams) {
     if !hansard_failpoint::listen() {
         return (config, seams);

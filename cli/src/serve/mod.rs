@@ -1,4 +1,4 @@
-//! The two servers, `hansard node` and `hansard router`, from their start to the drain on SIGTERM.
+//! The two servers, `hansard node` and `hansard router`, from startup to the drain on SIGTERM.
 
 #[cfg(feature = "failpoints")]
 mod failpoints;

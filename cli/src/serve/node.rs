@@ -1,4 +1,4 @@
-//! `hansard node`: starts a node and the workers that it hosts, and drains it when told to stop.
+//! `hansard node`: starts a node and the workers that it hosts, and drains it on a stop signal.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -24,7 +24,6 @@ use crate::settings::node::{NodeSettings, config};
 use crate::settings::table::Flags;
 use crate::worker::{digest, export, files, push, scan, search};
 
-/// Settings of a node.
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]
 pub(crate) struct NodeArgs {
@@ -43,7 +42,7 @@ pub(crate) struct NodeArgs {
     flags: Flags<NodeSettings>,
 }
 
-/// Runs a node until it is told to stop.
+/// Runs a node until it receives a stop signal.
 pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     if let Some(command) = args.command {
         return node_commands::run(command).await;
@@ -132,10 +131,10 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// How long a worker beside the node waits for others before it says so.
+/// How long the nodes can be unreachable before a hosted worker reports an error.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The connection to the record for hosted workers; none if the settings ask for no worker.
+/// Returns the audit log client for hosted workers, or `None` if the settings enable no worker.
 fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<Record>> {
     let NodeSettings { export_folder, digest_config, push_config, search_folder, files, .. } = settings;
     if [export_folder, digest_config, push_config, search_folder].into_iter().all(Option::is_none) && files.is_none() {

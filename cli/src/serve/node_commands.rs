@@ -1,4 +1,4 @@
-//! `hansard node status` and `hansard node new-key`, which ask the node on this machine.
+//! `hansard node status` and `hansard node new-key`, which contact the node on this machine.
 
 use std::path::PathBuf;
 
@@ -12,7 +12,7 @@ use crate::exit::Exit;
 use crate::local_node::{requests, status};
 use crate::output::{Output, print, render};
 
-/// What to ask a node on this machine.
+/// The subcommands that contact the node on this machine.
 #[derive(Debug, Subcommand)]
 pub(crate) enum NodeCommand {
     /// Show the local node's status and its view of the cluster. Needs no router, token or quorum.
@@ -24,7 +24,6 @@ pub(crate) enum NodeCommand {
     NewKey(NewKeyArgs),
 }
 
-/// `node new-key`
 #[derive(Debug, Args)]
 pub(crate) struct NewKeyArgs {
     /// The node's data directory.
@@ -32,7 +31,6 @@ pub(crate) struct NewKeyArgs {
     data: PathBuf,
 }
 
-/// `node status`
 #[derive(Debug, Args)]
 pub(crate) struct StatusArgs {
     /// The node's data directory.

@@ -1,4 +1,4 @@
-//! `hansard router`: starts a router, and drains it when told to stop.
+//! `hansard router`: starts a router, and drains it on a stop signal.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -16,7 +16,6 @@ use crate::settings;
 use crate::settings::router::{RouterSettings, config};
 use crate::settings::table::Flags;
 
-/// Settings of a router.
 #[derive(Debug, Args)]
 pub(crate) struct RouterArgs {
     /// A TOML settings file. Its keys are the flag names with underscores, such as grpc_listen.
@@ -32,7 +31,7 @@ pub(crate) struct RouterArgs {
     flags: Flags<RouterSettings>,
 }
 
-/// Runs a router until it is told to stop.
+/// Runs a router until it receives a stop signal.
 pub(crate) async fn run(args: RouterArgs) -> Result<Exit> {
     let mut settings = settings::load(args.config.as_deref(), &args.flags)?;
     let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint: settings.otlp_endpoint.clone() };

@@ -9,7 +9,7 @@ use hansard_router::Hidden;
 use super::table::settings;
 
 settings! {
-    /// What the writer of digests can be told.
+    /// The settings of the e-mail digest worker.
     pub(crate) DigestSettings {
         smtp_url: String, "URL", "", "The mail server: smtps://mail.example.com for TLS, or smtp://mail.example.com for STARTTLS";
         smtp_user: String, "NAME", "", "The SMTP user name, if the server requires authentication";
@@ -36,7 +36,7 @@ settings! {
     }
 }
 
-/// The configuration of a digest worker whose cursors have this name.
+/// Builds the configuration of a digest worker that stores its cursors under `name`.
 pub(crate) fn digest_config(settings: &DigestSettings, name: String) -> DigestConfig {
     DigestConfig {
         name,

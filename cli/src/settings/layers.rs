@@ -10,10 +10,11 @@ use serde_json::{Map, Value};
 
 use super::table::Table;
 
-/// Environment variables that belong to other commands.
+/// Environment variables that belong to other commands, and so are not reported as unknown settings.
 const FOREIGN: [&str; 9] = ["cluster_key", "config", "router", "token", "token_file", "ca", "output", "gen", "files"];
 
-/// Flags override the environment, which overrides the file, whichever name each of them uses.
+/// Merges the layers. Flags override the environment, which overrides the file, even if they use different names for a
+/// renamed setting.
 pub(super) fn merge<T: Table + DeserializeOwned>(
     file: Option<&Path>,
     environment: impl Iterator<Item = (String, String)>,
@@ -27,7 +28,7 @@ pub(super) fn merge<T: Table + DeserializeOwned>(
     Ok(config::load(&T::keys(), None, std::iter::empty(), &[], &merged)?)
 }
 
-/// Reads one layer, and returns its values by their original keys.
+/// Reads one layer, and returns its values keyed by the settings' original names.
 fn read<T: Table>(
     file: Option<&Path>,
     environment: impl Iterator<Item = (String, String)>,

@@ -1,4 +1,4 @@
-//! Checks that docs/operate/settings.md matches the tables of settings; with `HANSARD_GEN=1` it rewrites the page.
+//! Checks that docs/operate/settings.md matches the settings tables; with `HANSARD_GEN=1` it rewrites the page.
 
 use std::fmt::Write;
 use std::path::Path;

@@ -1,6 +1,7 @@
-//! The settings of nodes, routers and workers: a table for each, read from a file, the environment and the flags.
+//! The settings of nodes, routers and workers. Each program has a table of settings, whose values come from a file, the
+//! environment and the flags.
 //!
-//! The scripts in `deploy/` find a program's table by its file's name, and read its lines.
+//! The scripts in `deploy/` find a program's table by its source file name, and parse its lines.
 
 pub(crate) mod digest;
 mod layers;
@@ -26,12 +27,12 @@ use serde_json::Value;
 use self::table::{Flags, Table};
 use crate::output::print;
 
-/// Reads the file, then the environment, then the flags; a later one overrides an earlier one.
+/// Reads the file, then the environment, then the flags. A later source overrides an earlier source.
 pub(crate) fn load<T: Table + DeserializeOwned>(file: Option<&Path>, flags: &Flags<T>) -> Result<T> {
     layers::merge(file, std::env::vars(), flags).context("bad configuration")
 }
 
-/// Reads only a file, for a worker that runs inside a node: the environment and the flags are the node's.
+/// Reads only a file. This is for a worker hosted by a node, because the environment and the flags belong to the node.
 pub(crate) fn load_file<T: Table + DeserializeOwned>(file: &Path) -> Result<T> {
     layers::merge(Some(file), std::iter::empty(), &serde_json::Map::new()).context("bad configuration")
 }
@@ -41,7 +42,7 @@ pub(crate) fn show<T: Table + Serialize>(settings: &T) -> Result<()> {
     print::line(&format!("# These settings are valid.\n{}", toml_lines(&T::keys(), settings)?.join("\n")))
 }
 
-/// The effective settings in one line, without secrets, for the start of a process's log.
+/// Formats the effective settings as one line without secrets, for the startup log.
 pub(crate) fn log_line<T: Table + Serialize>(settings: &T) -> Result<String> {
     Ok(in_a_line(&toml_lines(&T::keys(), settings)?))
 }
@@ -65,7 +66,7 @@ fn toml_lines(keys: &[Key], settings: &impl Serialize) -> Result<Vec<String>> {
                 tables.push(format!("\n[{}]", key.name));
                 tables.extend(table.iter().map(|(name, value)| format!("{name} = {value}")));
             }
-            // JSON's numbers, texts and lists of them are TOML's too.
+            // JSON numbers, strings and arrays of them are also valid TOML.
             Value::String(text) => lines.push(format!("{} = {}", key.name, Value::from(without_password(text)))),
             value => lines.push(format!("{} = {value}", key.name)),
         }
@@ -74,7 +75,7 @@ fn toml_lines(keys: &[Key], settings: &impl Serialize) -> Result<Vec<String>> {
     Ok(lines)
 }
 
-/// A URL without the name and password that it may carry; any other text as it is.
+/// Removes the user name and password from a URL. Returns any other text unchanged.
 fn without_password(text: &str) -> String {
     let Some((scheme, rest)) = text.split_once("://") else { return text.to_owned() };
     let authority = rest.split('/').next().unwrap_or_default();
@@ -84,7 +85,7 @@ fn without_password(text: &str) -> String {
     }
 }
 
-/// A mutual TLS identity of three settings, or none of them.
+/// Builds a mutual TLS identity from its three settings. Returns `None` if none is set, and fails if only some are.
 pub(crate) fn mutual_tls(
     cert: &Option<PathBuf>,
     key: &Option<PathBuf>,
@@ -100,12 +101,13 @@ pub(crate) fn mutual_tls(
     }
 }
 
-/// TCP, by the lines of the setting `reach`.
+/// Creates a TCP transport that applies the address overrides in the `reach` setting.
 pub(crate) fn transport(reach: &[String]) -> Result<Arc<dyn Transport>> {
     Ok(Arc::new(Reach::new(Arc::new(TcpTransport), reach).context("bad configuration")?))
 }
 
-/// The name of this process: the machine's, which in Kubernetes is the pod's, when none was given.
+/// Returns this process's name, and stores it in `given`. The default is the host name, which in Kubernetes is the
+/// pod's name.
 pub(crate) fn own_name(given: &mut Option<String>) -> Result<String> {
     let own = given
         .take()
@@ -124,7 +126,7 @@ mod tests {
 
     // Promise faults-are-visible.
     #[test]
-    fn what_is_secret_is_neither_printed_nor_logged() {
+    fn secrets_are_omitted_from_printed_and_logged_settings() {
         let keys = [
             Key::new("site", Kind::Text),
             Key::new("password", Kind::Secret),

@@ -1,4 +1,4 @@
-//! The settings of `hansard node`, and the `NodeConfig` that they give. Restore and recovery take the same ones.
+//! The settings of `hansard node`, and their conversion to a `NodeConfig`. Restore and recovery use the same settings.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use super::table::{Flags, settings};
 use crate::settings;
 
 settings! {
-    /// What a node can be told.
+    /// The settings of a node.
     pub(crate) NodeSettings {
         name: Option<String>, "NAME", "", "The node's display name [default: the host name]";
         site: String, "SITE", "default", "The node's site, such as an office or availability zone. A shard's replicas are spread across sites";
@@ -57,7 +57,7 @@ settings! {
     }
 }
 
-/// The settings of a node for which something is done while it does not run.
+/// A node's settings, for commands that work on the node while it is not running.
 #[derive(Debug, Args)]
 pub(crate) struct OfflineNodeArgs {
     /// The node's TOML settings file.
@@ -68,12 +68,12 @@ pub(crate) struct OfflineNodeArgs {
 }
 
 impl OfflineNodeArgs {
-    /// The configuration with which the node would start.
+    /// Returns the configuration with which the node would start.
     pub(crate) fn config(&self) -> Result<NodeConfig> {
         config(&mut settings::load(self.config.as_deref(), &self.flags)?)
     }
 
-    /// The transport by which the node reaches the others.
+    /// Returns the transport with which the node connects to other nodes.
     pub(crate) fn transport(&self) -> Result<Arc<dyn Transport>> {
         settings::transport(&settings::load::<NodeSettings>(self.config.as_deref(), &self.flags)?.reach)
     }
@@ -126,8 +126,8 @@ fn keyring(file: PathBuf) -> Result<Arc<Keyring>> {
     Ok(Arc::new(KeyFile(file).keyring().context("bad configuration")?))
 }
 
-/// How long routers may need to find a restarted node at this address. Kubernetes gives a replaced pod a new IP address,
-/// and commonly caches DNS answers for 30 seconds.
+/// Returns how long routers may need to find a restarted node at this address. Kubernetes gives a replaced pod a new IP
+/// address, and commonly caches DNS responses for 30 seconds.
 fn leadership_delay(address: &str) -> Duration {
     let is_fixed = address.parse::<std::net::SocketAddr>().is_ok() || address.starts_with("localhost:");
     Duration::from_secs(if is_fixed { 0 } else { 35 })
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn defaults_are_those_of_a_node() {
+    fn default_settings_match_default_node_config() {
         let mut settings = NodeSettings { name: Some("node1".to_owned()), ..NodeSettings::default() };
         let standard = NodeConfig::new("node1".to_owned(), "default".to_owned(), PathBuf::from("data/node"));
         assert_eq!(format!("{:?}", config(&mut settings).unwrap()), format!("{standard:?}"));

@@ -8,7 +8,7 @@ use hansard_router::Hidden;
 use super::table::settings;
 
 settings! {
-    /// What the sender of pushes can be told.
+    /// The settings of the Web Push worker.
     pub(crate) PushSettings {
         vapid_key: Option<PathBuf>, "FILE", "", "The VAPID key that identifies this cluster to push services. Create it with `hansard key vapid`";
         contact: String, "ADDRESS", "", "The contact address given to push services, such as mailto:it@example.com";
@@ -28,7 +28,7 @@ settings! {
     }
 }
 
-/// The configuration of a push worker.
+/// Builds the configuration of a push worker.
 pub(crate) fn push_config(settings: &PushSettings) -> PushConfig {
     PushConfig {
         key: settings.vapid_key.clone().unwrap_or_default(),
