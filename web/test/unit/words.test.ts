@@ -88,7 +88,9 @@ function loadedWith(path: string, sources = new Map<string, string>()): Map<stri
 test('each part of the page has the words that it asks for, whichever other parts are loaded', () => {
   const parts = readdirSync('src/page', { recursive: true, encoding: 'utf8' })
     .map(path => `src/page/${path}`)
-    .filter(path => /\.tsx?$/.test(path) && /^await (loadTranslations|loadLanguage)\(/m.test(readFileSync(path, 'utf8')));
+    .filter(
+      path => /\.tsx?$/.test(path) && /^await (loadTranslations|loadLanguage)\(/m.test(readFileSync(path, 'utf8')),
+    );
   assert.ok(parts.includes('src/page/main.tsx'));
   for (const part of parts) {
     const sources = [...loadedWith(part)];
