@@ -1,32 +1,32 @@
-//! Compares what was sent and acked with what is read back.
+//! Compares the messages that were sent and acked with the messages that are read back.
 
 use serde::Serialize;
 
-/// A message under way.
+/// A message in flight.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ticket {
-    /// Its number among those of the publisher.
+    /// The message's number among its publisher's messages.
     pub(crate) counter: u64,
-    /// Where it goes: an index into the publisher's rooms.
+    /// The destination, as an index into the publisher's rooms.
     pub(crate) room: usize,
     /// The highest seq acked to this publisher in the room before this message was sent.
     floor: u64,
 }
 
-/// What is known of one message.
+/// The known state of one message.
 #[derive(Clone, Copy, Debug, Default)]
 struct Slot {
-    /// The seq that was acked; 0 if none was.
+    /// The seq in the message's ack, or 0 if it was not acked.
     acked: u64,
-    /// The seq at which it was read back; 0 if it was not.
+    /// The seq at which the message was read back, or 0 if it was not found.
     seen: u64,
 }
 
-/// Everything that one publisher sent.
+/// All messages that one publisher sent.
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
     slots: Vec<Slot>,
-    /// Per room of the publisher: the highest acked seq, and the highest counter read back.
+    /// For each of the publisher's rooms: the highest acked seq, and the highest counter read back.
     floors: Vec<u64>,
     read: Vec<Option<u64>>,
     reordered: u64,
@@ -35,25 +35,26 @@ pub(crate) struct Ledger {
     overtaken: u64,
 }
 
-/// What was wrong.
+/// Counts of the anomalies that were found.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct Findings {
-    /// Acked, and not there.
+    /// Acked but not stored.
     pub(crate) lost: u64,
-    /// There more than once.
+    /// Stored more than once.
     pub(crate) duplicated: u64,
-    /// Sent after another was acked to the same publisher in the same room, and yet before it.
+    /// Stored before a message that had already been acked to the same publisher in the same room.
     pub(crate) reordered: u64,
-    /// There, but not at the seq that was acked.
+    /// Stored, but not at the acked seq.
     pub(crate) misplaced: u64,
-    /// Never acked nor refused, and there; allowed, once.
+    /// Stored although the outcome was unknown. This is allowed.
     pub(crate) unknown_committed: u64,
-    /// In another order than they were handed to the client while both were under way; allowed after a retry.
+    /// Stored in a different order than they were submitted, while both were in flight. A retry can cause this, so it
+    /// is allowed.
     pub(crate) overtaken: u64,
 }
 
 impl Findings {
-    /// Whether a promise was broken.
+    /// Returns whether any guarantee was violated.
     pub(crate) fn broken(&self) -> bool {
         self.lost + self.duplicated + self.reordered + self.misplaced > 0
     }
@@ -69,12 +70,12 @@ impl Findings {
 }
 
 impl Ledger {
-    /// For a publisher with so many rooms, which it sends to in turn.
+    /// Creates a ledger for a publisher that sends round-robin to this many rooms.
     pub(crate) fn new(rooms: usize) -> Self {
         Self { floors: vec![0; rooms], read: vec![None; rooms], ..Self::default() }
     }
 
-    /// A message is about to be sent.
+    /// Registers a message that is about to be sent.
     pub(crate) fn send(&mut self) -> Ticket {
         let counter = self.slots.len() as u64;
         let room = self.slots.len() % self.floors.len();
@@ -82,7 +83,7 @@ impl Ledger {
         Ticket { counter, room, floor: self.floors[room] }
     }
 
-    /// It was acked.
+    /// Records a message's ack.
     pub(crate) fn acked(&mut self, ticket: Ticket, seq: u64) {
         self.reordered += u64::from(seq <= ticket.floor);
         self.slots[ticket.counter as usize].acked = seq;
@@ -90,7 +91,8 @@ impl Ledger {
         *floor = seq.max(*floor);
     }
 
-    /// A message was read back from one of the publisher's rooms; each room is read in order. Returns whether it was sent.
+    /// Records a message that was read back from one of the publisher's rooms. Each room must be read in order. Returns
+    /// whether the publisher sent this message.
     pub(crate) fn seen(&mut self, room: usize, counter: u64, seq: u64) -> bool {
         let Some(slot) = self.slots.get_mut(counter as usize) else {
             return false;
@@ -108,7 +110,7 @@ impl Ledger {
         true
     }
 
-    /// What was found when everything is read back.
+    /// Returns the findings. Call this after all rooms have been read back.
     pub(crate) fn findings(&self) -> Findings {
         let count = |wrong: fn(&Slot) -> bool| self.slots.iter().filter(|slot| wrong(slot)).count() as u64;
         Findings {
@@ -126,7 +128,7 @@ impl Ledger {
 mod tests {
     use super::*;
 
-    /// Four messages to one room, acked at seqs 2 to 5 one after the other, and read back.
+    /// Returns a ledger with four messages to one room, acked sequentially at seqs 2 to 5.
     fn whole() -> (Ledger, Vec<Ticket>) {
         let mut ledger = Ledger::new(1);
         let tickets = (2..=5).map(|seq| {
@@ -146,35 +148,35 @@ mod tests {
     }
 
     #[test]
-    fn finds_nothing_where_nothing_is_wrong() {
+    fn correct_read_back_has_no_findings() {
         let (mut ledger, _) = whole();
         assert_eq!(read(&mut ledger, &[(0, 2), (1, 3), (2, 4), (3, 5)]), Findings::default());
-        assert!(!ledger.seen(0, 99, 6), "what was never sent is not ours");
+        assert!(!ledger.seen(0, 99, 6), "a message that was never sent is foreign");
     }
 
     #[test]
-    fn finds_a_lost_one() {
+    fn lost_message_is_detected() {
         let (mut ledger, _) = whole();
         let found = read(&mut ledger, &[(0, 2), (2, 4), (3, 5)]);
         assert!(found.broken() && found == Findings { lost: 1, ..Findings::default() }, "{found:?}");
     }
 
     #[test]
-    fn finds_a_doubled_one() {
+    fn duplicated_message_is_detected() {
         let (mut ledger, _) = whole();
         let found = read(&mut ledger, &[(0, 2), (1, 3), (2, 4), (3, 5), (1, 6)]);
         assert!(found.broken() && found == Findings { duplicated: 1, ..Findings::default() }, "{found:?}");
     }
 
     #[test]
-    fn finds_one_that_is_elsewhere() {
+    fn message_at_wrong_seq_is_misplaced() {
         let (mut ledger, _) = whole();
         let found = read(&mut ledger, &[(0, 2), (1, 3), (2, 5), (3, 6)]);
         assert_eq!(found, Findings { misplaced: 2, ..Findings::default() });
     }
 
     #[test]
-    fn finds_one_that_was_sent_later_and_stands_before() {
+    fn later_send_with_lower_seq_is_reordered() {
         let mut ledger = Ledger::new(1);
         let first = ledger.send();
         ledger.acked(first, 7);
@@ -186,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_under_way_together_may_take_any_order() {
+    fn concurrent_messages_may_commit_in_any_order() {
         let mut ledger = Ledger::new(1);
         let (first, second) = (ledger.send(), ledger.send());
         ledger.acked(first, 7);
@@ -197,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn rooms_are_compared_each_by_itself() {
+    fn ordering_is_checked_per_room() {
         let mut ledger = Ledger::new(2);
         let (first, second) = (ledger.send(), ledger.send());
         assert_eq!((first.room, second.room), (0, 1));
@@ -208,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_outcome_may_be_there_once() {
+    fn message_with_unknown_outcome_may_be_stored_once() {
         let mut ledger = Ledger::new(1);
         ledger.send();
         ledger.send();

@@ -1,8 +1,10 @@
-//! Load tests over the client SDK, with correctness counted in the same run.
+//! Load tests over the client SDK, which check correctness in the same run.
 //!
-//! Honest by construction: data on a real disk, random payloads, latency from the intended send time, warm-up left out,
-//! drain counted, and everything that was acked read back. One thread makes the load, so that it costs the servers, which
-//! share the machine's cores, as little as can be; it says so when that thread is the bottleneck.
+//! To keep the results realistic, data is on a real disk and payloads are random. Latency is measured from the intended
+//! send time, warm-up is excluded, the final drain is included, and every acked message is read back.
+//!
+//! One thread generates the load, so that it takes as little CPU as possible from servers on the same machine. The
+//! report warns if that thread is the bottleneck.
 
 mod append;
 mod args;
@@ -37,8 +39,8 @@ pub use args::{
 };
 pub use scrape::metrics_page;
 
-/// Runs a load test and prints its report. Returns whether all messages were where they had to be, and every threshold
-/// held. What it started is stopped, also after Ctrl-C.
+/// Runs a load test and prints its report. Returns whether all correctness checks and thresholds passed. Stops any
+/// processes that it started, even after Ctrl-C.
 pub fn run(command: LoadCommand) -> Result<bool> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {

@@ -15,13 +15,13 @@ use crate::{
 /// The processes to measure.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Meter {
-    /// Server processes by pid, with their names; their children are measured too.
+    /// The names of the server processes, by pid. Their children are measured too.
     pub(crate) servers: BTreeMap<u32, String>,
-    /// The nodes' metrics listeners.
+    /// The URLs of the nodes' metrics listeners.
     pub(crate) metrics: Vec<String>,
 }
 
-/// Everything at one moment.
+/// The resource counters at one moment.
 #[derive(Clone, Debug)]
 pub(crate) struct Sample {
     at: Instant,
@@ -30,20 +30,20 @@ pub(crate) struct Sample {
     fsyncs: Option<u64>,
 }
 
-/// What one process used in a span of time.
+/// One process's resource usage over an interval.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub(crate) struct ProcessCost {
     pub(crate) name: String,
     pub(crate) pid: u32,
     pub(crate) cpu_us: u64,
-    /// Of one core.
+    /// As a percentage of one core.
     pub(crate) cpu_percent: f64,
-    /// At the end.
+    /// At the end of the interval.
     pub(crate) rss_bytes: u64,
     pub(crate) written_bytes: u64,
 }
 
-/// What a span of time cost.
+/// The resource usage over an interval.
 #[derive(Clone, Debug)]
 pub(crate) struct Costs {
     pub(crate) elapsed: Duration,
@@ -53,19 +53,18 @@ pub(crate) struct Costs {
     pub(crate) processes: Vec<ProcessCost>,
 }
 
-/// All servers together.
+/// The combined usage of all servers.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ServerCosts {
     pub(crate) cpu_us: u64,
     pub(crate) written_bytes: u64,
-    /// Memory at the end, and how much more than at the beginning.
+    /// The resident memory at the end of the interval. `rss_growth` is its increase since the start.
     pub(crate) rss_bytes: u64,
     pub(crate) rss_growth: i64,
     pub(crate) fsyncs: Option<u64>,
 }
 
 impl Meter {
-    /// Looks at everything now.
     pub(crate) async fn sample(&self) -> Sample {
         let fsyncs = scrape::sum(&self.metrics, scrape::FSYNCS).await;
         let roots: Vec<u32> = self.servers.keys().copied().collect();
@@ -82,7 +81,7 @@ impl Meter {
 }
 
 impl Sample {
-    /// What the time since an earlier sample cost. What a process used that ended in between is not known.
+    /// Returns the usage since an earlier sample. Processes that exited in between are not counted.
     pub(crate) fn since(&self, before: &Self) -> Costs {
         let elapsed = self.at.duration_since(before.at);
         let processes = self.servers.iter().map(|(pid, (name, now))| {
@@ -117,7 +116,7 @@ impl Sample {
 }
 
 impl Costs {
-    /// Whether the one thread that makes the load was busy nearly all the time, so that it was what was measured.
+    /// Returns whether the load-generating thread was over 90% busy, and so was the bottleneck.
     pub(crate) fn client_bound(&self) -> bool {
         self.client_cpu_us as f64 > self.elapsed.as_micros() as f64 * 0.9
     }
@@ -134,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn subtracts_what_was_before() {
+    fn costs_are_the_difference_between_samples() {
         let before = sample(Duration::ZERO, 1_000, 500, Some(3));
         let mut after = sample(Duration::from_secs(1), 501_000, 950_500, Some(10));
         after.servers.insert(2, ("child".into(), Usage { cpu_us: 5, rss_bytes: 7, written_bytes: 9 }));
@@ -147,7 +146,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn knows_when_it_knows_nothing() {
+    async fn server_costs_are_unknown_without_processes() {
         let meter = Meter::default();
         let (before, after) = (meter.sample().await, meter.sample().await);
         let costs = after.since(&before);

@@ -1,29 +1,30 @@
 //! Generates message texts: random text, stamped with its publisher, its number and its intended send time.
 
-/// Bytes of the part that is read back.
+/// The length in bytes of the stamp at the start of each text.
 pub(crate) const HEADER: usize = 32;
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-/// What a text says of itself.
+/// The metadata at the start of a generated text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Stamp {
-    /// Who sent it.
+    /// The publisher's number.
     pub(crate) publisher: u32,
-    /// Its number among those of the publisher, from 0.
+    /// The message's number among its publisher's messages, from 0.
     pub(crate) counter: u64,
-    /// When it should have been sent, microseconds since the test began.
+    /// The intended send time, in microseconds since the test began.
     pub(crate) intended_us: u64,
 }
 
 impl Stamp {
-    /// Reads a text's stamp; `None` for texts of others.
+    /// Parses a text's stamp. Returns `None` for a text that this test did not generate.
     pub(crate) fn read(text: &str) -> Option<Self> {
         let field = |from: usize, to: usize| u64::from_str_radix(text.get(from..to)?, 16).ok();
         Some(Self { publisher: u32::try_from(field(0, 8)?).ok()?, counter: field(8, 20)?, intended_us: field(20, 32)? })
     }
 }
 
-/// Random text, cheap to make: SplitMix64, six bits a character, which does not compress below three quarters.
+/// A cheap generator of random text. It uses SplitMix64 and six bits per character, so the text compresses to no less
+/// than 75%.
 pub(crate) struct Writer {
     state: u64,
 }
@@ -41,12 +42,12 @@ impl Writer {
         z ^ (z >> 31)
     }
 
-    /// A number below `end`, which is not 0: as good as even, for ends far below 2^64.
+    /// Returns a number below `end`, which must not be 0. The bias is negligible if `end` is far below 2^64.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         self.next() % end
     }
 
-    /// A text of `bytes` bytes, at least [`HEADER`].
+    /// Returns a stamped text of `bytes` bytes, but at least [`HEADER`].
     pub(crate) fn text(&mut self, stamp: Stamp, bytes: usize) -> String {
         use std::io::Write;
         let mut text = Vec::with_capacity(bytes.max(HEADER));
@@ -70,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn says_what_it_is_and_is_random() {
+    fn text_contains_stamp_and_seeded_random_body() {
         let stamp = Stamp { publisher: 7, counter: 123_456, intended_us: 9_876_543 };
         let mut writer = Writer::new(1, 2);
         let (one, two) = (writer.text(stamp, 200), writer.text(stamp, 200));
@@ -83,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn passes_over_texts_of_others() {
+    fn foreign_text_has_no_stamp() {
         assert_eq!(Stamp::read("hello"), None);
         assert_eq!(Stamp::read(&"ä".repeat(40)), None);
     }

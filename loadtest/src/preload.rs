@@ -15,16 +15,16 @@ use crate::{
     transcript::{ReadbackErrors, Texts},
 };
 
-/// Rooms for messages, when no number of rooms was asked for.
+/// The number of rooms if only `--preload-messages` is given.
 const ROOMS: u32 = 64;
-/// Numbers of rooms that no publisher has.
+/// The first number for preloaded rooms, far above the numbers that publishers use.
 const FIRST: u32 = 1 << 24;
-/// How many rooms are read from end to end: of a million, some.
+/// The maximum number of rooms that are sampled and read back completely.
 const READ: usize = 64;
-/// What was stored is compacted for a while; this is no part of what the load costs.
+/// The pause after preloading, so that compaction of that data does not count towards the test's cost.
 const REST: Duration = Duration::from_secs(5);
 
-/// What was stored.
+/// A summary of the preloaded data.
 #[derive(Default)]
 pub(crate) struct Preloaded {
     rooms: usize,
@@ -34,7 +34,7 @@ pub(crate) struct Preloaded {
     found: ReadbackErrors,
 }
 
-/// Stores what was asked for, and reads some of it.
+/// Stores the requested rooms and messages, and verifies a sample of the rooms.
 pub(crate) async fn store(args: &AppendArgs, clients: &[Client]) -> Result<Preloaded> {
     let count = if args.preload_rooms == 0 && args.preload_messages > 0 { ROOMS } else { args.preload_rooms };
     if count == 0 {
@@ -56,7 +56,7 @@ pub(crate) async fn store(args: &AppendArgs, clients: &[Client]) -> Result<Prelo
 }
 
 impl Preloaded {
-    /// Says what was stored.
+    /// Adds the preload figures to the report.
     pub(crate) fn report(&self, report: &mut Report) {
         if self.rooms == 0 {
             return;

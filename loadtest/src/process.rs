@@ -5,21 +5,21 @@ use std::{
     fs,
 };
 
-/// A clock tick in `/proc/PID/stat`, microseconds; `USER_HZ` is 100 wherever Linux runs.
+/// The length of a clock tick in `/proc/PID/stat`, in microseconds. `USER_HZ` is 100 on Linux.
 const TICK_US: u64 = 10_000;
 
-/// What a process has used since it started.
+/// A process's resource usage since it started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Usage {
-    /// CPU of all its threads, also of those that ended, microseconds.
+    /// The CPU time of all threads, including threads that have exited.
     pub(crate) cpu_us: u64,
-    /// Memory now, bytes.
+    /// The current resident memory.
     pub(crate) rss_bytes: u64,
-    /// Bytes that it made the kernel write to disks.
+    /// The bytes that the process caused to be written to disk.
     pub(crate) written_bytes: u64,
 }
 
-/// What a process has used; `None` when it is gone.
+/// Returns a process's usage, or `None` if it has exited.
 pub(crate) fn usage(pid: u32) -> Option<Usage> {
     let stat = parse_stat(&fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)?;
     let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
@@ -31,12 +31,12 @@ pub(crate) fn usage(pid: u32) -> Option<Usage> {
     })
 }
 
-/// A process's short name.
+/// Returns a process's short name.
 pub(crate) fn name(pid: u32) -> String {
     fs::read_to_string(format!("/proc/{pid}/comm")).map(|name| name.trim().to_owned()).unwrap_or_default()
 }
 
-/// These processes and all that descend from them.
+/// Returns these processes and all their descendants.
 pub(crate) fn with_descendants(roots: &[u32]) -> BTreeSet<u32> {
     let mut children: HashMap<u32, Vec<u32>> = HashMap::new();
     for entry in fs::read_dir("/proc").into_iter().flatten().flatten() {
@@ -58,7 +58,7 @@ pub(crate) fn with_descendants(roots: &[u32]) -> BTreeSet<u32> {
     found
 }
 
-/// The most files that this process may have open; `None` when there is no limit.
+/// Returns this process's limit on open files, or `None` if it is unlimited.
 pub(crate) fn open_files_limit() -> Option<u64> {
     let limits = fs::read_to_string("/proc/self/limits").ok()?;
     let line = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?;
@@ -70,7 +70,7 @@ struct Stat {
     ticks: u64,
 }
 
-/// The name in parentheses may hold anything, so fields are counted from its end.
+/// The name in parentheses may contain any character, so fields are counted from the last `)`.
 fn parse_stat(text: &str) -> Option<Stat> {
     let fields: Vec<_> = text.get(text.rfind(')')? + 1..)?.split_whitespace().collect();
     let number = |at: usize| fields.get(at)?.parse::<u64>().ok();
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_stat_with_any_name() {
+    fn stat_parses_when_process_name_has_parentheses() {
         let text = "42 (a) b (c)) S 7 42 42 0 -1 4194304 100 0 0 0 31 12 0 0 20 0 9 0 12345 1000 200 0";
         let stat = parse_stat(text).unwrap();
         assert_eq!((stat.parent, stat.ticks), (7, 43));
@@ -94,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn measures_itself() {
+    fn usage_of_own_process_is_readable() {
         let pid = std::process::id();
         let usage = usage(pid).unwrap();
         assert!(usage.rss_bytes > 100_000, "{usage:?}");

@@ -1,4 +1,4 @@
-//! Reading rooms back, page by page.
+//! Reads rooms back, page by page.
 
 use anyhow::{Result, bail};
 use hansard_client::{
@@ -6,7 +6,7 @@ use hansard_client::{
     v1::{Event, ListHistoryResponse},
 };
 
-/// Hands every event of a room to `see`, in order. Fails when pages leave a hole.
+/// Calls `visit` for every event of a room, in order. Fails if the pages leave a hole.
 pub(crate) async fn read_room(client: &Client, room: &str, mut see: impl FnMut(&Event)) -> Result<()> {
     let mut after = 0;
     loop {
@@ -23,7 +23,7 @@ pub(crate) async fn read_room(client: &Client, room: &str, mut see: impl FnMut(&
     }
 }
 
-/// Whether a page covers every seq from the one after `after` on, once.
+/// Checks that a page covers each of its seqs exactly once, starting right after `after`.
 pub(crate) fn check(page: &ListHistoryResponse, after: u64) -> Result<()> {
     let mut next = after + 1;
     let mut gaps = page.gaps.iter().peekable();
@@ -66,13 +66,13 @@ mod tests {
     }
 
     #[test]
-    fn whole_pages_pass() {
+    fn complete_pages_are_accepted() {
         check(&page(&[1, 2, 3], &[], 1, 3), 0).unwrap();
         check(&page(&[8, 9], &[(4, 7), (10, 11)], 4, 11), 3).unwrap();
     }
 
     #[test]
-    fn holes_and_doubles_do_not() {
+    fn pages_with_holes_or_duplicates_are_rejected() {
         for (page, after) in [
             (page(&[1, 3], &[], 1, 3), 0),
             (page(&[1, 1, 2], &[], 1, 2), 0),

@@ -14,14 +14,15 @@ use tokio::task::JoinSet;
 
 use crate::{append::ROOMS_AT_ONCE, connect, report::Report, target::Target};
 
-/// People in a room, of whom a share reads. Those who don't would cost nothing, and are left out.
+/// The nominal number of members per room, of whom a percentage reads. The others would cost nothing, and are not
+/// created.
 const IN_A_ROOM: u32 = 10;
-/// For how long they may come in. Longer than any test.
+/// The lifetime of the readers' tokens, which is longer than any test.
 const LIFE: Duration = Duration::from_secs(24 * 3_600);
-/// Items that a reader takes at once, and marks together.
+/// The number of items that a reader receives at once and covers with one read mark.
 const BATCH: usize = 256;
 
-/// People who read.
+/// The simulated readers.
 #[derive(Default)]
 pub(crate) struct Readers {
     people: u32,
@@ -30,7 +31,7 @@ pub(crate) struct Readers {
 }
 
 impl Readers {
-    /// Makes so many of a hundred of the people in each room read all of it from now on.
+    /// Starts readers that follow every room from now on. `percent` is the share of each room's members who read.
     pub(crate) async fn start(target: &Target, owner: &Client, share: u32, rooms: &[String]) -> Result<Self> {
         let mut readers = Self { people: (IN_A_ROOM * share).div_ceil(100), ..Self::default() };
         for number in 0..readers.people {
@@ -54,12 +55,12 @@ impl Readers {
         Ok(readers)
     }
 
-    /// Ends them, and says what they did; nothing where nobody was to read.
+    /// Stops the readers and adds their figures to the report, if there are any readers.
     pub(crate) fn report(mut self, report: &mut Report) {
         if self.people == 0 {
             return;
         }
-        // Nobody stops by themselves unless something went wrong.
+        // A reader only finishes early if it has failed.
         while let Some(ended) = self.reading.try_join_next() {
             if let Ok(Err(error)) = ended {
                 report.fail(format!("a reader failed: {error:#}"));
@@ -70,7 +71,7 @@ impl Readers {
     }
 }
 
-/// Marks what comes, until the follow ends.
+/// Marks incoming events as read until the follow ends.
 async fn read(client: Client, mut follow: Follow, marks: Arc<AtomicU64>) -> Result<()> {
     let mut items = Vec::with_capacity(BATCH);
     while follow.next_many(&mut items, BATCH).await > 0 {

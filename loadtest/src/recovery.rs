@@ -1,4 +1,4 @@
-//! `load recovery`: a node loses its disk under load, and is replaced by a new one the way an operator would do it.
+//! `load recovery`: a node loses its disk under load, and is replaced by following the operator's procedure.
 
 use std::{
     collections::BTreeMap,
@@ -28,19 +28,19 @@ use crate::{
     transcript::Texts,
 };
 
-/// Entries of a shard's record, which are its rooms' messages but for a few.
+/// The metric for the number of entries in a shard's audit log. Nearly all entries are messages.
 const RECORD: &str = "hansard_node_shard_record_entries";
-/// Between two looks at how far the new node has come.
+/// The interval at which the new node's progress is polled.
 const LOOK: Duration = Duration::from_millis(100);
-/// How long a step of the operator's, and the catching up, may take.
+/// The timeout for one step of the replacement procedure.
 const STEP: Duration = Duration::from_secs(60);
 const CATCH_UP: Duration = Duration::from_secs(900);
-/// Messages under way of one room at most, when acks are slow.
+/// The maximum number of messages in flight per room, which is reached when acks are slow.
 const UNDER_WAY: usize = 32;
-/// When acks are counted: before anything happens, while a node is missing, while a new one catches up, and afterwards.
+/// The phases for ack latency: before the failure, while a node is missing, during the catch-up, and afterwards.
 const PHASES: [&str; 4] = ["before", "missing", "during", "after"];
 
-/// People who talk at a rate, each in a room of their own.
+/// The shared state of the senders, which each send to their own room at a fixed rate.
 struct Talk {
     begun: Instant,
     interval: Duration,
@@ -49,11 +49,12 @@ struct Talk {
     latencies: Mutex<[Latencies; PHASES.len()]>,
 }
 
-/// What was seen of the new node.
+/// Measurements of the new node's catch-up.
 struct Recovered {
-    /// From the operator's call on until it is a voter of all shards and has all that had been acked until a moment before.
+    /// The time from the join call until the node votes in all shards and has all entries that the others had at the
+    /// previous poll.
     caught_up: Duration,
-    /// Entries that it took in until then.
+    /// The number of entries that the node received in that time.
     entries: u64,
     costs: Costs,
 }
@@ -142,9 +143,9 @@ impl Talk {
     }
 }
 
-/// One place under way of a room's sender. A message counts where it should have been sent.
+/// Drives one in-flight slot of a room's sender. A message counts towards the phase in which it was due.
 async fn send(room: Arc<Room>, due: Arc<AtomicU64>, talk: Arc<Talk>) -> Result<()> {
-    // So that rooms do not send in step.
+    // Stagger the rooms, so that they do not send in lockstep.
     let offset = talk.interval.mul_f64(f64::from(room.transcript.texts.room % 64) / 64.0);
     while !talk.stop.load(Ordering::Relaxed) {
         let turn = due.fetch_add(1, Ordering::Relaxed);
@@ -157,7 +158,7 @@ async fn send(room: Arc<Room>, due: Arc<AtomicU64>, talk: Arc<Talk>) -> Result<(
     Ok(())
 }
 
-/// Kills a node, wipes its disk, and replaces it as docs/operate/install-kubernetes.md says.
+/// Kills a node, wipes its disk, and replaces it as described in docs/operate/install-kubernetes.md.
 async fn replace(args: &RecoveryArgs, target: &Target, talk: &Talk) -> Result<Recovered> {
     let operator = target.connect().await?;
     let index = usize::from(args.common.nodes) - 1;
@@ -184,7 +185,7 @@ async fn replace(args: &RecoveryArgs, target: &Target, talk: &Talk) -> Result<Re
                 return Ok(Recovered { caught_up: begun.elapsed(), entries: here.values().sum(), costs });
             }
         }
-        // What any other has now, the new one has to have at a later look.
+        // At the next poll, the new node must have at least as many entries as any other node has now.
         least = BTreeMap::new();
         for url in urls.iter().take(index) {
             for (shard, entries) in scrape::by_label(url, RECORD).await.unwrap_or_default() {
@@ -196,7 +197,8 @@ async fn replace(args: &RecoveryArgs, target: &Target, talk: &Talk) -> Result<Re
     }
 }
 
-/// The id of the node that came back without its disk: as long as the old one is known, it has a name of its own after that.
+/// Waits for the wiped node to rejoin as a standby, and returns its id. While the old node is still registered, the new
+/// node's name is the old name with a suffix.
 async fn standby(operator: &Client, name: &str) -> Result<u64> {
     let (begun, after) = (Instant::now(), format!("{name}-"));
     loop {
@@ -211,7 +213,7 @@ async fn standby(operator: &Client, name: &str) -> Result<u64> {
     }
 }
 
-/// Waits until all replicas of each shard have the same number of entries; how many those are in all.
+/// Waits until all replicas of each shard have the same number of entries. Returns the total over all shards.
 async fn equal(target: &Target) -> Result<u64> {
     let begun = Instant::now();
     loop {

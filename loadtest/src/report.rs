@@ -13,7 +13,7 @@ use crate::{
     meter::{Costs, ProcessCost},
 };
 
-/// Figures in the order in which they are shown.
+/// A test's figures, in display order.
 pub(crate) struct Report {
     figures: Vec<(String, Value)>,
     processes: Vec<ProcessCost>,
@@ -21,7 +21,7 @@ pub(crate) struct Report {
     failures: Vec<String>,
 }
 
-/// A figure with as many digits as mean something.
+/// Rounds a figure to a meaningful number of digits.
 pub(crate) fn rounded(value: f64) -> Value {
     let scale = if value.abs() >= 100.0 { 10.0 } else { 1_000.0 };
     json!((value * scale).round() / scale)
@@ -36,18 +36,17 @@ impl Report {
         report
     }
 
-    /// Adds a figure.
     pub(crate) fn add(&mut self, key: &str, value: impl Serialize) {
         self.figures.push((key.to_owned(), json!(value)));
     }
 
-    /// Adds a figure that is not always known.
+    /// Adds a rounded figure, or null if the value is missing or not finite.
     pub(crate) fn add_rounded(&mut self, key: &str, value: impl Into<Option<f64>>) {
         let value = value.into().filter(|value| value.is_finite());
         self.figures.push((key.to_owned(), value.map_or(Value::Null, rounded)));
     }
 
-    /// Adds percentiles, milliseconds.
+    /// Adds latency percentiles in milliseconds.
     pub(crate) fn add_latencies(&mut self, name: &str, found: Percentiles) {
         for (percentile, value) in [
             ("p50", found.p50),
@@ -61,7 +60,7 @@ impl Report {
         }
     }
 
-    /// Adds what it cost, in all and per `unit`, of which there were so many.
+    /// Adds the resource usage, both in total and divided by the `count` of `unit`s.
     pub(crate) fn add_costs(&mut self, unit: &str, count: u64, costs: Costs) {
         let per = |total: u64| (count > 0).then(|| total as f64 / count as f64);
         let servers = costs.servers;
@@ -82,17 +81,17 @@ impl Report {
         self.processes = costs.processes;
     }
 
-    /// Something that makes the figures worth less.
+    /// Adds a warning that the figures may be unreliable.
     pub(crate) fn warn(&mut self, warning: impl Into<String>) {
         self.warnings.push(warning.into());
     }
 
-    /// A promise or a threshold that was broken.
+    /// Records a violated guarantee or threshold.
     pub(crate) fn fail(&mut self, failure: impl Into<String>) {
         self.failures.push(failure.into());
     }
 
-    /// Compares figures with the thresholds that were given.
+    /// Checks the figures with these keys against the thresholds from the command line.
     pub(crate) fn check(&mut self, common: &Common, rate: &str, p99: &str, cpu: &str) {
         let figure =
             |key: &str| self.figures.iter().find(|(found, _)| found == key).and_then(|(_, value)| value.as_f64());
@@ -112,7 +111,7 @@ impl Report {
         self.failures.extend(failures);
     }
 
-    /// Prints everything; returns whether nothing was broken.
+    /// Prints the report, and returns whether the test passed.
     pub(crate) fn print(mut self, output: Output) -> Result<bool> {
         let passed = self.failures.is_empty();
         self.add("passed", passed);
@@ -167,7 +166,7 @@ impl Report {
     }
 }
 
-/// A reader that has enough changes nothing of what was found.
+/// Prints a line. Ignores a closed pipe, which must not change the test's result.
 fn show(text: &str) {
     let _ = writeln!(io::stdout(), "{text}");
 }
@@ -206,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn has_the_promised_keys() {
+    fn json_report_has_documented_keys() {
         let report = report(&common("load append"));
         let json: Value = serde_json::from_str(&report.json().unwrap()).unwrap();
         assert_eq!(json["rate"], 1_234.6);

@@ -1,4 +1,5 @@
-//! Merges what workers and servers tell into the results of a run. It has no clock: `at` is seconds since the start.
+//! Merges the reports of workers and servers into the results of a run. It reads no clock: callers pass `at`, in
+//! seconds since the start.
 
 use std::collections::BTreeMap;
 
@@ -13,18 +14,18 @@ use super::{
     units::{self, rounded},
 };
 
-/// Marks, warnings and failures that are kept, of each.
+/// The maximum number of marks, of warnings and of failures that are kept.
 const MOST_NOTES: usize = 500;
-/// A worker that uses this share of its threads' time has no CPU to spare.
+/// A worker that uses this fraction of its threads' CPU time is saturated.
 const SATURATED: f64 = 0.9;
-/// A worker is the bottleneck if it was saturated for this share of the time that counts,
+/// A worker is the bottleneck if it was saturated for more than this fraction of the measured time.
 const MOST_SATURATED: f64 = 0.1;
-/// or if it began one in a hundred of its actions later than this, milliseconds.
+/// A worker is also the bottleneck if its p99 delay in starting actions exceeds this many milliseconds.
 const MOST_LAG_MS: f64 = 50.0;
-/// With fewer sessions, what the routers grow by says more of their allocator than of a session.
+/// With fewer sessions, the routers' memory growth reflects the allocator more than the cost of a session.
 const LEAST_SESSIONS_FOR_COST: u64 = 500;
 
-/// A phase while it is collected.
+/// A phase whose data is still being collected.
 #[derive(Default)]
 pub(super) struct OpenPhase {
     pub(super) name: String,
@@ -33,27 +34,27 @@ pub(super) struct OpenPhase {
     operations: Operations,
     peak_sessions: Sessions,
     server_cpu_us: u64,
-    /// For how long it had load, if that is less than it lasted.
+    /// How long load was generated, if that is shorter than the phase.
     active_seconds: Option<f64>,
 }
 
 #[derive(Default)]
 pub(super) struct Worker {
     pub(super) name: String,
-    /// Where its last interval ended. Its own clock moves this on, so neither the network's delays nor a clock that is
-    /// set wrong put two intervals into one second.
+    /// The end of the worker's last interval. It advances by the worker's own elapsed time, so that neither network
+    /// delay nor a wrong clock puts two intervals into the same second.
     end: Option<f64>,
     pub(super) latest: Interval,
     pub(super) cpu_us: u64,
     peak_rss_bytes: u64,
-    /// These three are of the phases that count.
+    /// This and the next two fields cover only the measured phases.
     lag: Histogram,
     elapsed_us: u64,
     saturated_us: u64,
 }
 
 impl Worker {
-    /// Whether it did not keep up in its last interval.
+    /// Returns whether the worker fell behind in its last interval.
     pub(super) fn is_behind(&self) -> bool {
         is_saturated(&self.latest) || self.latest.lag.percentile_ms(99.0) > MOST_LAG_MS
     }
@@ -75,14 +76,14 @@ fn is_saturated(interval: &Interval) -> bool {
     interval.cpu_us as f64 > interval.elapsed_us as f64 * f64::from(interval.threads) * SATURATED
 }
 
-/// The sessions and the routers' memory at one moment. Of two with as many sessions, the larger has more memory.
+/// The session count and the routers' memory at one moment. Ordered by sessions first, then by memory.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Footprint {
     sessions: u64,
     router_bytes: u64,
 }
 
-/// All that is known of a run so far.
+/// The data collected so far in a run.
 #[derive(Default)]
 pub(super) struct Collector {
     pub(super) about: About,
@@ -93,7 +94,7 @@ pub(super) struct Collector {
     pub(super) warnings: Vec<String>,
     pub(super) failures: Vec<String>,
     pub(super) workers: Vec<Worker>,
-    /// Of all phases.
+    /// Totals over all phases.
     pub(super) operations: Operations,
     pub(super) correctness: Correctness,
     pub(super) untimed: UntimedDeliveries,
@@ -101,9 +102,9 @@ pub(super) struct Collector {
     pub(super) progress: Option<Progress>,
     timeline: Timeline,
     servers: BTreeMap<String, ServerFigures>,
-    /// When the servers were last sampled, and with what result.
+    /// The time and the result of the last server sample.
     sampled: (f64, Stretch),
-    /// With no session yet, and with most.
+    /// The first footprint, before any sessions, and the footprint with the most sessions.
     footprints: Option<(Footprint, Footprint)>,
 }
 
@@ -115,7 +116,7 @@ impl Collector {
 
     pub(super) fn begin_phase(&mut self, at: f64, name: &str, counts: bool) {
         self.progress = None;
-        // Whoever names a phase at once has no use for the one that a run begins with.
+        // A phase that is named right at the start replaces the default first phase.
         if self.phases.len() == 1 && self.workers.is_empty() && (at < 0.5 || name == self.phases[0].name) {
             self.phases[0] = OpenPhase { name: name.to_owned(), counts, ..OpenPhase::default() };
         } else {
@@ -137,7 +138,7 @@ impl Collector {
     }
 
     pub(super) fn mark(&mut self, at: f64, kind: MarkKind, text: String) {
-        // Every output puts the kind before the text, and would say it twice.
+        // Every output prints the kind before the text, so do not repeat it.
         let text = text.strip_prefix(&format!("{} ", kind.name())).unwrap_or(&text).to_owned();
         keep(&mut self.marks, Mark { at: rounded(at), kind, text });
     }
@@ -154,8 +155,8 @@ impl Collector {
         self.workers.iter().map(|worker| worker.latest.sessions).sum()
     }
 
-    /// An interval belongs to the phase that its middle lies in. Deliveries that arrive after the load phase count
-    /// towards that phase, because they may be its slowest.
+    /// Adds a worker's interval to the phase that contains the interval's midpoint. Deliveries that arrive after the
+    /// load phase still count towards the load phase, because they may be its slowest.
     pub(super) fn add(&mut self, at: f64, name: &str, interval: Interval) {
         let index = self.workers.iter().position(|worker| worker.name == name).unwrap_or_else(|| {
             self.workers.push(Worker { name: name.to_owned(), ..Worker::default() });
@@ -215,7 +216,7 @@ impl Collector {
         }
     }
 
-    /// The last interval of every worker that is still heard, and the last sample of the servers.
+    /// Combines the last interval of each worker that is still reporting with the last server sample.
     pub(super) fn latest(&self, at: f64) -> Point {
         const SILENT_SECONDS: f64 = 5.0;
         let mut stretch = self.sampled.1.clone();
@@ -227,7 +228,7 @@ impl Collector {
         stretch.point(at, 1.0)
     }
 
-    /// Of the chosen phases together, if the run ended at `end`.
+    /// Returns the combined totals of the `chosen` phases, for a run that ended at `end`.
     fn totals(&self, end: f64, chosen: impl Fn(usize, &OpenPhase) -> bool) -> Totals {
         let (mut operations, mut seconds, mut peak) = (Operations::default(), 0.0, Sessions::default());
         let mut active = 0.0;

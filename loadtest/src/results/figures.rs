@@ -1,4 +1,4 @@
-//! The results of a run, as JSON has them. Their names stay: docs/load-test/output.md describes them.
+//! The results of a run, as serialised to JSON. The field names are stable, and documented in docs/load-test/output.md.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -12,25 +12,24 @@ use super::{
     units::{self, rounded},
 };
 
-/// The version of the JSON. It rises only if a name goes or changes its meaning.
+/// The version of the JSON format. It increases only if a field is removed or changes its meaning.
 pub(super) const FORMAT: u32 = 1;
 
-/// What was run, so that it can be run again.
+/// Describes a run, so that it can be reproduced.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct About {
     /// The scenario's name.
     pub scenario: String,
-    /// What it simulates, in a sentence.
+    /// A one-sentence description of the scenario.
     pub description: String,
-    /// The scenario as a file would have it.
+    /// The scenario as a TOML file.
     pub definition: String,
-    /// The seed.
     pub seed: u64,
-    /// Whatever else a reader should know, by name: the cluster, the people, the rooms. Never a secret.
+    /// Further name-value pairs, for example about the cluster, users and rooms. They must not contain secrets.
     pub facts: Vec<(String, String)>,
 }
 
-/// All that a run found.
+/// The complete results of a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Results {
     pub(super) format: u32,
@@ -40,15 +39,15 @@ pub struct Results {
     #[serde(flatten)]
     pub(super) about: About,
     pub(super) version: String,
-    /// The controller's.
+    /// The controller's machine.
     pub(super) machine: String,
-    /// RFC 3339.
+    /// The start time in RFC 3339 format.
     pub(super) started: String,
     pub(super) seconds: f64,
-    /// Of all phases, with every kind.
+    /// Violations in all phases. Every kind is listed, even if its count is 0.
     pub(super) correctness: Correctness,
     pub(super) thresholds: Vec<ThresholdVerdict>,
-    /// Of the phases that count.
+    /// Totals over the measured phases.
     pub(super) totals: Totals,
     /// Absent from the results of older releases.
     pub(super) untimed_deliveries: Option<UntimedDeliveries>,
@@ -61,17 +60,17 @@ pub struct Results {
 }
 
 impl Results {
-    /// Whether no promise and no threshold was broken. If not, the exit code is 99.
+    /// Returns whether all correctness checks and thresholds passed. If not, the exit status is 99.
     pub fn passed(&self) -> bool {
         self.passed
     }
 
-    /// One line of JSON.
+    /// Serialises the results as one line of JSON.
     pub fn json(&self) -> String {
         serde_json::to_string(self).expect("all keys are strings")
     }
 
-    /// Reads what [`Self::json`] wrote.
+    /// Parses the output of [`Self::json`].
     pub fn from_json(json: &str) -> Result<Self> {
         #[derive(Deserialize)]
         struct Header {
@@ -83,7 +82,7 @@ impl Results {
         serde_json::from_str(json).context(NO_RESULTS)
     }
 
-    /// What the latencies cover and omit, as pairs of name and text.
+    /// Returns name-text pairs that explain what the latencies cover and omit.
     pub(super) fn coverage(&self) -> Vec<(&'static str, String)> {
         let mut lines = Vec::new();
         let sessions = self.totals.peak_sessions.total();
@@ -106,12 +105,13 @@ impl Results {
         lines
     }
 
-    /// In any phase.
+    /// Returns the peak session count over all phases.
     pub(super) fn peak_sessions(&self) -> Sessions {
         self.phases.iter().map(|phase| phase.totals.peak_sessions).max_by_key(|open| open.total()).unwrap_or_default()
     }
 
-    /// Of all phases, the most frequent first: an operation, `failed` or `refused`, why, and how often.
+    /// Returns the errors and refusals of all phases, most frequent first, as (operation, `failed` or `refused`,
+    /// reason, count).
     pub(super) fn reasons(&self) -> Vec<(Operation, &'static str, &str, u64)> {
         let mut counts = BTreeMap::<_, u64>::new();
         for (operation, figures) in self.phases.iter().flat_map(|phase| &phase.totals.operations) {
@@ -131,14 +131,14 @@ impl Results {
 pub(super) struct ThresholdVerdict {
     pub(super) threshold: String,
     pub(super) passed: bool,
-    /// Times in milliseconds, shares as parts of 1.
+    /// Times are in milliseconds, and ratios are fractions of 1.
     pub(super) value: Option<f64>,
     pub(super) limit: f64,
-    /// The value for people.
+    /// The value, formatted for display.
     pub(super) measured: String,
 }
 
-/// What happened in some phases.
+/// The totals of one or more phases.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Totals {
     pub(super) seconds: f64,
@@ -148,7 +148,7 @@ pub(super) struct Totals {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct OperationFigures {
-    /// Those that succeeded.
+    /// The number of successful operations.
     pub(super) count: u64,
     /// Waits that are included in `latency` although they did not end in success.
     #[serde(default)]
@@ -171,7 +171,7 @@ pub(super) struct Distribution {
     pub(super) p999_ms: f64,
     pub(super) p9999_ms: f64,
     pub(super) max_ms: f64,
-    /// Single phases go without.
+    /// Omitted from the figures of individual phases.
     #[serde(default, skip_serializing_if = "Histogram::is_empty")]
     pub(super) histogram: Histogram,
 }
@@ -218,19 +218,19 @@ impl Totals {
     }
 }
 
-/// What the load cost the servers. Each holds all else that they did meanwhile.
+/// The servers' cost per unit of load. Each figure includes all other work that the servers did in the same period.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Costs {
-    /// How much the routers had grown when most sessions were open.
+    /// The routers' memory growth at the peak session count, per session.
     pub(super) router_bytes_per_session: Option<f64>,
-    /// In the phase with most connects.
+    /// Measured in the phase with the most connects.
     pub(super) server_cpu_us_per_connect: Option<f64>,
-    /// In the phases that count.
+    /// Averaged over the measured phases.
     pub(super) server_cpu_us_per_delivery: Option<f64>,
 }
 
 impl Costs {
-    /// Those that are known, with their names.
+    /// Returns the known costs, each with a label and formatted for display.
     pub(super) fn for_people(&self) -> impl Iterator<Item = (&'static str, String)> {
         let time = |us: f64| units::time(us / 1e3);
         let costs = [
@@ -246,23 +246,23 @@ impl Costs {
 pub(super) struct Phase {
     pub(super) name: String,
     pub(super) counts: bool,
-    /// Seconds since the start, as every `at`.
+    /// Seconds since the start of the run, like every `at` field.
     pub(super) at: f64,
     #[serde(flatten)]
     pub(super) totals: Totals,
 }
 
-/// What was done to the cluster.
+/// The kind of event that a mark on the timeline records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MarkKind {
-    /// Many sessions were cut, or came, at once.
+    /// Many sessions disconnected or connected at once.
     Storm,
-    /// A server was ended.
+    /// A server was stopped.
     Kill,
-    /// A command of the scenario was run.
+    /// A hook command of the scenario was run.
     Hook,
-    /// Anything else that explains a bend in the plots.
+    /// Any other event that explains a change in the plots.
     Note,
 }
 
@@ -298,25 +298,25 @@ pub(super) struct WorkerFigures {
     pub(super) cpu_seconds: f64,
     pub(super) peak_rss_bytes: u64,
     pub(super) lag_p99_ms: f64,
-    /// For how long it had no CPU to spare.
+    /// How long the worker was CPU-bound.
     pub(super) saturated_seconds: f64,
     pub(super) bottleneck: bool,
 }
 
-/// A stretch of the run: a second, or more in long runs.
+/// One step of the timeline. It covers a second, or more in long runs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Point {
     pub(super) at: f64,
     pub(super) seconds: f64,
-    /// At its end.
+    /// The open sessions at the end of the step.
     pub(super) sessions: Sessions,
     pub(super) operations: BTreeMap<Operation, PointFigures>,
     pub(super) refusal_rate: f64,
     pub(super) error_rate: f64,
     pub(super) violations: u64,
-    /// All servers of each role together.
+    /// The combined usage of each role's servers.
     pub(super) servers: BTreeMap<Role, Usage>,
-    /// All workers together.
+    /// The combined usage of all workers.
     pub(super) generator: Usage,
     pub(super) lag_p99_ms: f64,
 }

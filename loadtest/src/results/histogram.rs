@@ -1,15 +1,15 @@
-//! HDR histograms of times, from a microsecond to an hour, to within 1 %.
+//! HDR histograms of durations from a microsecond to an hour, accurate to 1%.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-/// Longer times count as this, microseconds.
+/// Longer durations are clamped to this many microseconds.
 const MOST_US: u64 = 3_600_000_000;
-/// Significant digits. A third would make every interval and every stored second eight times as large.
+/// The number of significant digits. A third digit would make every interval and timeline step eight times as large.
 const DIGITS: u8 = 2;
 
-/// A histogram that is being recorded: all its buckets are there, so that a value costs an addition.
+/// A histogram for recording. All buckets are preallocated, so recording a value is only an addition.
 pub(super) struct Recording {
     buckets: hdrhistogram::Histogram<u64>,
     sum_us: u64,
@@ -31,7 +31,7 @@ impl Recording {
         self.max_us = self.max_us.max(us);
     }
 
-    /// Takes what was recorded, and begins anew.
+    /// Returns the recorded values and resets the recording.
     pub(super) fn take(&mut self) -> Histogram {
         if self.buckets.is_empty() {
             return Histogram::default();
@@ -42,10 +42,10 @@ impl Recording {
     }
 }
 
-/// A histogram as it travels and is kept: only the buckets that hold something. Merging loses nothing.
+/// A sparse histogram for transfer and storage, with only the non-empty buckets. Merging is lossless.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Histogram {
-    /// The highest value of each bucket in microseconds, rising, and how many fell into it.
+    /// Each bucket's upper bound in microseconds and its count, in ascending order.
     buckets: Vec<(u64, u64)>,
     sum_us: u64,
     max_us: u64,
@@ -76,14 +76,14 @@ impl Histogram {
         self.count_up_to(u64::MAX)
     }
 
-    /// How many took at most so long.
+    /// Returns the number of values that are at most `limit_us`.
     pub(super) fn count_up_to(&self, most_us: u64) -> u64 {
         self.buckets.iter().take_while(|(us, _)| *us <= most_us).fold(0, |sum, (_, count)| sum.saturating_add(*count))
     }
 
-    /// What so many percent took at most, milliseconds. It errs upwards, but never beyond the longest time.
+    /// Returns a percentile in milliseconds. It is rounded up to the bucket's bound, but never exceeds the maximum.
     pub(super) fn percentile_ms(&self, percent: f64) -> f64 {
-        // Without the allowance, 99.9 % of 1,000 would round up to the 1,000th.
+        // Without the epsilon, floating-point error would round 99.9% of 1,000 up to rank 1,000.
         let rank = (self.count() as f64 * percent / 100.0 - 1e-6).ceil() as u64;
         let mut so_far = 0_u64;
         let bucket = self.buckets.iter().find(|(_, count)| {
@@ -127,14 +127,14 @@ mod tests {
     }
 
     #[test]
-    fn merging_gives_what_one_recording_would_have() {
+    fn merged_histograms_equal_a_single_recording() {
         let mut merged = of((0..3_000).filter(|ms| ms % 3 == 0));
         merged.merge(&of((0..3_000).filter(|ms| ms % 3 != 0)));
         assert_eq!(merged, of(0..3_000));
     }
 
     #[test]
-    fn outliers_are_kept_at_the_bound() {
+    fn outliers_are_clamped_to_maximum() {
         assert_eq!(of([u64::MAX].into_iter()).percentile_ms(50.0), 3_600_000.0);
     }
 }

@@ -1,4 +1,4 @@
-//! Which plots the report has.
+//! Defines the report's plots.
 
 use std::ops::Range;
 
@@ -38,8 +38,8 @@ fn grid(plots: impl IntoIterator<Item = Markup>) -> Markup {
     if plots.0.is_empty() { plots } else { markup!("<div class=plots>{}</div>", plots) }
 }
 
-/// The seconds that the plot of an operation's latency shows: the whole run, unless the operation took place in less
-/// than half of it, as messages do after a million people have signed in.
+/// Returns the time range of an operation's latency plot. This is the whole run, unless the operation was active for
+/// less than half of it, as messages are when a million users must sign in first.
 fn shown(run: &Results, operation: Operation) -> Range<f64> {
     let active = || run.timeline.iter().filter(|point| point.operations.contains_key(&operation));
     match (active().next(), active().next_back()) {
@@ -83,13 +83,13 @@ fn latency(run: &Results, operation: Operation) -> Markup {
     Axis::of_time(run, &shown(run, operation)).plot(title, note, Quantity::Time, series)
 }
 
-/// The operation that the largest plot shows: deliveries, or else the first that there was.
+/// Returns the operation for the main plot: deliveries, or else the first operation that occurred.
 fn headline_operation(run: &Results) -> Option<Operation> {
     let happened = |operation: &Operation| run.timeline.iter().any(|point| point.operations.contains_key(operation));
     [Operation::Delivery].into_iter().chain(Operation::ALL).find(happened)
 }
 
-/// The largest plot, with the names of the phases beneath it.
+/// Renders the main plot, with the phase names beneath it.
 pub(super) fn headline(run: &Results) -> Markup {
     let Some(operation) = headline_operation(run) else { return Markup::default() };
     let shown = shown(run, operation);

@@ -1,13 +1,13 @@
-//! HTML in which all text is escaped: only string literals of this program become tags.
+//! Builds HTML in which all text is escaped. Only this program's string literals can become tags.
 
 use std::fmt;
 
-/// A piece of a page.
+/// A fragment of HTML.
 #[derive(Clone, Default)]
 pub(super) struct Markup(pub(super) String);
 
-/// As `format!`, but every argument that is no [`Markup`] is escaped. Names in the literal do not compile, as they
-/// would get past that.
+/// Like `format!`, but escapes every argument that is not a [`Markup`]. Captured names in the literal do not compile,
+/// because they would bypass escaping.
 macro_rules! markup {
     ($literal:literal $(, $argument:expr)* $(,)?) => {
         Markup(format!(concat!($literal) $(, $crate::results::html::markup::Content::escaped(&$argument))*))
@@ -15,7 +15,7 @@ macro_rules! markup {
 }
 pub(super) use markup;
 
-/// What can stand between tags, or in an attribute in double quotes.
+/// A value that can be placed between tags or in a double-quoted attribute.
 pub(super) trait Content {
     fn escaped(&self) -> String;
 }
@@ -38,8 +38,8 @@ impl FromIterator<Markup> for Markup {
     }
 }
 
-/// A table, or nothing if it has no rows. A heading that begins with `<` is that of a column of text, and one that
-/// begins with `?` that of a column for which a phone has no room.
+/// Renders a table, or nothing if there are no rows. A heading that starts with `<` marks a text column. A heading that
+/// starts with `?` marks a column that is hidden on phones.
 pub(super) fn table<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [Markup; N]>) -> Markup {
     let classes = headings.map(|heading| match heading.chars().next() {
         Some('<') => markup!(" class=text"),
@@ -61,7 +61,7 @@ pub(super) fn table<const N: usize>(headings: [&str; N], rows: impl Iterator<Ite
     markup!("<div class=\"card table\" tabindex=0><table><thead><tr>{}<tbody>{}</table></div>", head, body)
 }
 
-/// Text as markup.
+/// Escapes text as markup.
 pub(super) fn text(text: impl fmt::Display) -> Markup {
     markup!("{}", text)
 }

@@ -1,4 +1,4 @@
-//! The report as one page of HTML that needs nothing else: no script, no font, no picture from elsewhere.
+//! Renders the report as one self-contained HTML page, without scripts, external fonts or images.
 
 mod charts;
 mod markup;
@@ -15,7 +15,7 @@ use super::{
 };
 
 impl Results {
-    /// The report, a whole page.
+    /// Renders the report as a complete HTML page.
     pub fn html(&self) -> String {
         let time = Axis::of_time(self, &(0.0..self.seconds));
         let sections = [
@@ -66,7 +66,7 @@ impl Results {
     }
 }
 
-/// A section, or nothing if it has nothing to show.
+/// Renders a section, or nothing if all its parts are empty.
 fn section<const N: usize>(title: &str, note: &str, parts: [Markup; N]) -> Markup {
     let body: Markup = parts.into_iter().collect();
     if body.0.is_empty() {
