@@ -17,7 +17,7 @@ import time
 import urllib.parse
 import uuid
 
-AGAIN = {1, 2, 4, 8, 10, 13, 14}  # gRPC codes after which the frame is resent
+RETRYABLE = {1, 2, 4, 8, 10, 13, 14}  # gRPC codes after which the frame is resent
 
 
 class Session:
@@ -47,7 +47,7 @@ class Session:
         size = bytes([128 | size]) if size < 126 else b"\xfe" + size.to_bytes(2, "big")
         self.sock.sendall(bytes([128 | opcode]) + size + mask + bytes(b ^ mask[at % 4] for at, b in enumerate(data)))
 
-    def say(self, **frame):
+    def send(self, **frame):
         self.write(1, json.dumps(frame).encode())
 
     def frames(self):
@@ -70,8 +70,8 @@ def chat(room, urls, token):
     cursor, unanswered, typed, typing = 0, {}, b"", True
     while typing or unanswered:
         try:
-            session, heard, welcome = Session(urls[0]), time.monotonic(), False
-            session.say(hello={"token": token, "agent": "chat/1", "cursors": [{"room": room, "afterSeq": cursor}]})
+            session, last_received, welcome = Session(urls[0]), time.monotonic(), False
+            session.send(hello={"token": token, "agent": "chat/1", "cursors": [{"room": room, "afterSeq": cursor}]})
             while typing or unanswered:
                 ready = select.select([session.sock] + [0] * (typing and welcome), [], [], 1)[0]
                 if 0 in ready:
@@ -80,24 +80,24 @@ def chat(room, urls, token):
                     for text in filter(None, lines):
                         send = {"requestId": str(uuid.uuid4()), "room": room, "text": text.decode(errors="replace")}
                         unanswered[send["requestId"]] = send
-                        session.say(send=send)
+                        session.send(send=send)
                 if session.sock in ready:
                     session.read()
-                    heard = time.monotonic()
-                elif time.monotonic() > heard + 60:
+                    last_received = time.monotonic()
+                elif time.monotonic() > last_received + 60:
                     raise ConnectionError("received nothing from the router for 60 s")
                 for kind, frame in session.frames():
                     status = frame.get("status", {})
                     if kind == "welcome":
                         welcome, urls = True, urls + [url for url in frame.get("alternates", []) if url not in urls]
                         for send in unanswered.values():
-                            session.say(send=send)
+                            session.send(send=send)
                     elif kind in ("event", "gap") and int(frame.get("seq", frame.get("toSeq"))) > cursor:
                         cursor = int(frame.get("seq", frame.get("toSeq")))
                         print(cursor, frame.get("sender"), frame.get("text", frame.get("kind", kind)), flush=True)
-                    elif "requestId" in frame and status.get("code") in AGAIN:
+                    elif "requestId" in frame and status.get("code") in RETRYABLE:
                         time.sleep(0.1)
-                        session.say(send=unanswered[frame.get("requestIdAsSent", frame["requestId"])])
+                        session.send(send=unanswered[frame.get("requestIdAsSent", frame["requestId"])])
                     elif "requestId" in frame:  # acked, or permanently refused
                         del unanswered[frame.get("requestIdAsSent", frame["requestId"])]
                         print(end=f"refused: {status['message']}\n" if status else "", file=sys.stderr)
