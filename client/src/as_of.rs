@@ -4,7 +4,7 @@ use hansard_proto::reason;
 use hansard_proto::v1::{
     BranchRoomRequest, BranchRoomResponse, GetRoomRequest, ListHistoryRequest, ListHistoryResponse, ListMembersRequest,
     ListMembersResponse, ListRoomsRequest, ListRoomsResponse, ReadAsOfRequest, ReadAsOfResponse, Room, RoomFilter,
-    read_as_of_request::Read as Asked, read_as_of_response::Read as Answer,
+    read_as_of_request::Read as ReadRequest, read_as_of_response::Read as ReadResponse,
 };
 use prost_types::Timestamp;
 
@@ -25,9 +25,9 @@ pub struct AsOf<T> {
 macro_rules! read_as_of {
     ($client:ident, $service:literal, $read:ident, $request:expr) => {{
         let request = $request;
-        let wrapped = ReadAsOfRequest { read: Some(Asked::$read(request.clone())) };
+        let wrapped = ReadAsOfRequest { read: Some(ReadRequest::$read(request.clone())) };
         match $client.call("hansard.v1.MessageService/ReadAsOf", &wrapped, None).await {
-            Ok(ReadAsOfResponse { read: Some(Answer::$read(answer)), as_of }) => Ok(AsOf { answer, as_of }),
+            Ok(ReadAsOfResponse { read: Some(ReadResponse::$read(answer)), as_of }) => Ok(AsOf { answer, as_of }),
             Ok(_) => Err(ClientError::Protocol("the response does not match the requested read".into())),
             Err(error) if error.reason() == Some(reason::METHOD_UNKNOWN) => {
                 let method = concat!("hansard.v1.", $service, "/", stringify!($read));
