@@ -75,11 +75,11 @@ pub enum TokenError {
     /// The user's tokens were revoked moments ago, and new tokens are not accepted yet.
     #[error(
         "the user's tokens were revoked; use a token issued at {} or later",
-        convert::timestamp_s(*good_from_s)
+        convert::timestamp_s(*valid_from_s)
     )]
     RevokedUntil {
         /// Tokens issued from this time on are valid, in Unix seconds.
-        good_from_s: i64,
+        valid_from_s: i64,
         /// The time of the check, in Unix seconds.
         now_s: i64,
     },
@@ -129,8 +129,8 @@ impl TokenError {
     /// Converts the error to the status that is sent to clients.
     pub fn into_status(self) -> Status {
         match &self {
-            Self::RevokedUntil { good_from_s, now_s } => {
-                let wait = Duration::from_secs(u64::try_from(good_from_s.saturating_sub(*now_s)).unwrap_or(0));
+            Self::RevokedUntil { valid_from_s, now_s } => {
+                let wait = Duration::from_secs(u64::try_from(valid_from_s.saturating_sub(*now_s)).unwrap_or(0));
                 status::retryable(Code::Unauthenticated, self.reason(), self.to_string(), wait)
             }
             Self::TooManyUnknown => refuse::overloaded(&self.to_string(), UNKNOWN_KEYS_PER_ADDRESS),

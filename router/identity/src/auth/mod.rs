@@ -319,16 +319,16 @@ impl Auth {
     pub fn check_revoked(&self, principal: &Principal, not_before_s: i64) -> Result<(), TokenError> {
         let (of_person_s, epoch) = self.directory.person_revoked(principal.person);
         // The issuer's clock may be ahead, so a token from before the revocation may be dated slightly after it.
-        let good_from_s = match of_person_s.max(not_before_s) {
+        let valid_from_s = match of_person_s.max(not_before_s) {
             0 => 0,
             not_before_s => not_before_s.saturating_add(TOKEN_LEEWAY_S),
         };
         let now_s = self.clock.now_us().div_euclid(1_000_000);
-        if good_from_s > principal.issued_s && good_from_s > now_s {
-            return Err(TokenError::RevokedUntil { good_from_s, now_s });
+        if valid_from_s > principal.issued_s && valid_from_s > now_s {
+            return Err(TokenError::RevokedUntil { valid_from_s, now_s });
         }
         let by_id = principal.token_id.as_deref().is_some_and(|id| self.directory.token_revoked(id));
-        let by_person = good_from_s > principal.issued_s || epoch > principal.epoch || epoch == LOCKED_OUT;
+        let by_person = valid_from_s > principal.issued_s || epoch > principal.epoch || epoch == LOCKED_OUT;
         if by_id || by_person { Err(TokenError::Revoked) } else { Ok(()) }
     }
 

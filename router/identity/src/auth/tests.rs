@@ -386,8 +386,8 @@ async fn tokens_are_revoked_by_user_and_by_token_id() {
         ..edge::Revocation::default()
     };
     auth.directory.merge(edge::Directory { revoked: vec![by_person], ..edge::Directory::default() });
-    let good_from_s = NOW_S + 1 + TOKEN_LEEWAY_S;
-    let until = TokenError::RevokedUntil { good_from_s, now_s: NOW_S };
+    let valid_from_s = NOW_S + 1 + TOKEN_LEEWAY_S;
+    let until = TokenError::RevokedUntil { valid_from_s, now_s: NOW_S };
     let told = until.clone().into_status();
     assert!(told.message.contains("2027-01-15T08:00:06Z"), "{}", told.message);
     assert_eq!(hansard_proto::status::retry_after(&told), Some(std::time::Duration::from_secs(6)));
@@ -397,12 +397,12 @@ async fn tokens_are_revoked_by_user_and_by_token_id() {
         assert_eq!(auth.check_revoked(&issued(issued_s, 1), 0), Err(until.clone()));
     }
     clock.advance((1 + TOKEN_LEEWAY_S) * 1_000_000);
-    assert_eq!(auth.check_revoked(&issued(good_from_s - 1, 1), 0), Err(TokenError::Revoked), "an earlier token stays revoked");
-    assert!(auth.check_revoked(&issued(good_from_s, 1), 0).is_ok());
-    assert_eq!(auth.check_revoked(&issued(good_from_s, 0), 0), Err(TokenError::Revoked), "admitted before the revocation");
+    assert_eq!(auth.check_revoked(&issued(valid_from_s - 1, 1), 0), Err(TokenError::Revoked), "an earlier token stays revoked");
+    assert!(auth.check_revoked(&issued(valid_from_s, 1), 0).is_ok());
+    assert_eq!(auth.check_revoked(&issued(valid_from_s, 0), 0), Err(TokenError::Revoked), "admitted before the revocation");
     let by_id = edge::Revocation { token_id: "t1".into(), ..edge::Revocation::default() };
     auth.directory.merge(edge::Directory { revoked: vec![by_id], ..edge::Directory::default() });
-    assert_eq!(auth.check_revoked(&issued(good_from_s, 1), 0), Err(TokenError::Revoked));
+    assert_eq!(auth.check_revoked(&issued(valid_from_s, 1), 0), Err(TokenError::Revoked));
 }
 
 #[tokio::test]

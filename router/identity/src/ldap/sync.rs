@@ -112,7 +112,7 @@ impl Ldap {
     async fn look_on(&self, identity: &Identity) -> std::convert::Infallible {
         let mut known = SyncState::default();
         loop {
-            let pause = match self.look(identity, &mut known).await {
+            let pause = match self.sync_once(identity, &mut known).await {
                 Ok(()) => {
                     identity.metrics.ldap_looks.inc();
                     self.every
@@ -128,10 +128,10 @@ impl Ldap {
     }
 
     /// Runs one round of the sync. Leavers are locked out first, since nothing else is urgent.
-    async fn look(&self, identity: &Identity, known: &mut SyncState) -> Result<(), SyncError> {
+    async fn sync_once(&self, identity: &Identity, known: &mut SyncState) -> Result<(), SyncError> {
         let keeper = self.keeper(identity).await?;
         if !known.is_whole {
-            known.people = kept(identity, &keeper).await?;
+            known.people = load_imported(identity, &keeper).await?;
             known.is_whole = true;
         }
         let now_s = identity.clock.now_us().div_euclid(1_000_000);
@@ -166,8 +166,8 @@ impl Ldap {
                 let members: BTreeSet<PersonId> = group.members.iter().filter_map(person).collect();
                 (group.id, group.name, members)
             });
-            let kept = Scim::by(identity, keeper).keep_groups(groups.collect()).await;
-            if let Err(refused) = kept {
+            let result = Scim::by(identity, keeper).keep_groups(groups.collect()).await;
+            if let Err(refused) = result {
                 known.groups = KnownGroups::default();
                 return Err(SyncError::Groups(refused.detail));
             }
@@ -280,7 +280,7 @@ async fn hold(identity: &Identity, turn: &watch::Sender<bool>) {
 }
 
 /// Loads the people whom earlier polls imported, by any router.
-async fn kept(identity: &Identity, keeper: &Principal) -> Result<HashMap<String, SyncedPerson>, Status> {
+async fn load_imported(identity: &Identity, keeper: &Principal) -> Result<HashMap<String, SyncedPerson>, Status> {
     let (mut found, mut after) = (HashMap::new(), bytes::Bytes::new());
     loop {
         let scan = Call::ScanPeople(wire::ScanPeople { after, limit: PAGE, users: false });

@@ -62,27 +62,27 @@ struct ScimResponse {
 
 /// Answers a request whose path begins with [`PREFIX`]. `who` is the result of authenticating it.
 pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
-    let answer = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
+    let scim_response = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
         Ok(scim) => scim.serve(&request).await,
         Err(status) => Err(status.into()),
     };
-    let answer = answer.unwrap_or_else(|refused| ScimResponse {
+    let scim_response = scim_response.unwrap_or_else(|refused| ScimResponse {
         status: refused.status,
         body: Some(refused.body()),
         ..ScimResponse::default()
     });
-    let mut response = Response::builder().status(StatusCode::from_u16(answer.status).unwrap_or_default());
-    let headers = [(header::ETAG, answer.version), (header::LOCATION, answer.location)];
+    let mut response = Response::builder().status(StatusCode::from_u16(scim_response.status).unwrap_or_default());
+    let headers = [(header::ETAG, scim_response.version), (header::LOCATION, scim_response.location)];
     for (name, value) in headers.into_iter().filter_map(|(name, value)| Some((name, value?))) {
         response = response.header(name, value);
     }
-    if answer.status == 401 {
+    if scim_response.status == 401 {
         response = response.header(header::WWW_AUTHENTICATE, "Bearer");
     }
-    if answer.body.is_some() {
+    if scim_response.body.is_some() {
         response = response.header(header::CONTENT_TYPE, "application/scim+json");
     }
-    let body = answer.body.map(|body| body.to_string().into()).unwrap_or_default();
+    let body = scim_response.body.map(|body| body.to_string().into()).unwrap_or_default();
     response.body(body).expect("ids and numbers are valid in headers")
 }
 
