@@ -1,4 +1,4 @@
-//! What sign-in, SCIM and LDAP share.
+//! The context shared by sign-in, SCIM and LDAP.
 
 use std::sync::Arc;
 
@@ -13,31 +13,29 @@ use crate::accounts::Accounts;
 use crate::auth::Auth;
 use crate::page_starts::PageStarts;
 
-/// What it takes to authenticate people and to change their accounts. It knows nothing of rooms or files.
+/// The services needed to authenticate users and to change their accounts. It has no access to rooms or files.
 pub struct Identity {
     /// Verifies tokens.
     pub auth: Auth,
-    /// Revocations, and how fresh they are.
+    /// The cluster directory, which provides revocations and their freshness.
     pub directory: Arc<Directory>,
-    /// Calls to the nodes, which keep the accounts.
+    /// Calls to the nodes, which store the accounts.
     pub upstream: Arc<Upstream>,
-    /// Each person's rate limit, which requests by cookie and by token share with sessions.
+    /// Provides each user's rate limiter, which HTTP requests (by cookie or token) share with sessions.
     pub sessions: Arc<Sessions>,
-    /// Refusals on their way to the record.
+    /// Refusals that wait to be reported to the audit log.
     pub refusals: Arc<Refusals>,
-    /// Where SCIM's pages of people begin.
+    /// The cached page boundaries of SCIM's user list.
     pub page_starts: PageStarts,
-    /// Where browsers and directories find the routers, if the settings say it.
+    /// The routers' public URL for browsers and SCIM clients, if configured.
     pub public_url: Option<String>,
     /// This router's WebSocket URL, from which SCIM derives its own if there is no `public_url`.
     pub advertise_ws: String,
-    /// How many people the company's directory may lock out within an hour.
+    /// The maximum number of users that the company's directory may deactivate within an hour.
     pub most_leavers: usize,
-    /// Metrics.
     pub metrics: Arc<Metrics>,
     /// The wall clock.
     pub clock: Arc<dyn Clock>,
-    /// Randomness.
     pub entropy: Arc<dyn Entropy>,
 }
 

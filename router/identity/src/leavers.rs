@@ -1,6 +1,6 @@
-//! Guards against a mass lockout by the company's directory, be it by SCIM or LDAP. If too many people would be locked
-//! out at once, that is taken for a mistake, and they stay in until an operator confirms it. The leader of meta counts
-//! for all routers.
+//! Guards against a mass lockout by the company's directory, through SCIM or LDAP. Locking out too many users at once
+//! is treated as a mistake, and they stay active until an operator confirms the lockout. The leader of `meta` keeps the
+//! count for all routers.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, DIRECTORY_SUBJECT, OWN_ISSUER};
 use hansard_domain::{PersonId, RequestId};
@@ -18,10 +18,10 @@ use tonic::Code;
 use crate::accounts::Holder;
 use crate::context::Identity;
 
-/// People whom nodes take in one call.
+/// The maximum number of users in one call to a node.
 const AT_ONCE: usize = 1_000;
 
-/// The principal under which the directory changes people, and its account.
+/// Returns the principal under which the directory changes users, and its account.
 pub async fn directory(identity: &Identity) -> Result<(Principal, Holder), Status> {
     let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY_SUBJECT, "").await?;
     let directory = Principal { scopes: Scopes { provision: true, ..Scopes::ALL }, ..holder.principal() };
@@ -34,7 +34,7 @@ pub async fn directory(identity: &Identity) -> Result<(Principal, Holder), Statu
     Ok((directory, holder))
 }
 
-/// Returns an explanation if locking out these people must wait for an operator. `most` is the limit per hour.
+/// Returns an explanation if locking out these users must wait for an operator. `limit` is the maximum per hour.
 pub async fn held(identity: &Identity, people: &[PersonId], most: usize) -> Result<Option<String>, Status> {
     if people.is_empty() {
         return Ok(None);

@@ -1,6 +1,6 @@
-//! Who people are: tokens, accounts, signing in by a browser, and provisioning by SCIM and LDAP.
+//! User identity: tokens, accounts, browser sign-in, and provisioning through SCIM and LDAP.
 //!
-//! Accounts and credentials are kept by the cluster's `meta` group; this crate only caches them.
+//! The cluster's `meta` group stores accounts and credentials. This crate only caches them.
 
 pub mod accounts;
 pub mod auth;

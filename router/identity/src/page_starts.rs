@@ -1,5 +1,5 @@
-//! Remembers where the pages of SCIM's list of people begin: directories ask for pages by index, one after the other,
-//! but people are stored by id.
+//! Caches the page boundaries of SCIM's user list. Directories request consecutive pages by index, but users are stored
+//! by id.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
@@ -10,10 +10,10 @@ use tokio::time::Instant;
 
 /// How many page boundaries are cached: enough for a large company.
 const REMEMBERED: usize = 4_096;
-/// How long a boundary is trusted; positions shift as people join and leave.
+/// How long a cached boundary is valid. Positions shift as users join and leave.
 const LASTS: Duration = Duration::from_secs(600);
 
-/// Maps a position in the list, from 1, to the id of the preceding person and the time when that was noted.
+/// Maps a 1-based position in the list to the id of the preceding user, and the time when it was cached.
 #[derive(Debug, Default)]
 pub struct PageStarts(Mutex<BTreeMap<usize, (Bytes, Instant)>>);
 
@@ -25,7 +25,7 @@ impl PageStarts {
         known.next().map_or((1, Bytes::new()), |(at, (after, _))| (*at, after.clone()))
     }
 
-    /// Remembers where a page ended.
+    /// Caches that the page at position `next` begins after the id `after`.
     pub fn note(&self, next: usize, after: Bytes) {
         let mut places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         places.retain(|_, (_, since)| since.elapsed() < LASTS);
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_page_begins_where_the_one_before_ended() {
+    async fn page_resumes_from_cached_boundary_until_it_expires() {
         let places = PageStarts::default();
         assert_eq!(places.before(1), (1, Bytes::new()));
         places.note(101, Bytes::from_static(b"x"));

@@ -1,4 +1,4 @@
-//! Creates or updates the account of a person from their LDAP entry.
+//! Creates or updates a user's account from their LDAP entry.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
 use hansard_domain::{PersonId, Refusal, RequestId};
@@ -14,15 +14,15 @@ use tonic::Code;
 use crate::accounts::{Holder, truncate};
 use crate::context::Identity;
 
-/// How often a change is attempted when it conflicts with a concurrent one.
+/// The maximum number of attempts for a change that conflicts with concurrent changes.
 const TRIES: usize = 5;
-/// The value of [`Attribute::Ldap`] for a person who is in the directory.
+/// The value of [`Attribute::Ldap`] for a user who is in the directory.
 pub(super) const THERE: &str = "there";
-/// The value for a person whom the directory has locked out. The directory may readmit them, but not a person whom an
-/// operator has locked out.
+/// The value of [`Attribute::Ldap`] for a user whom the directory has locked out. The directory may readmit such a
+/// user, but not a user whom an operator has locked out.
 const OUT: &str = "out";
 
-/// Creates or updates the account for an LDAP entry. A person already known through the identity provider or SCIM keeps
+/// Creates or updates the account for an LDAP entry. A user already known through the identity provider or SCIM keeps
 /// their identity. With `readmits`, a lockout by the directory may be lifted.
 pub(super) async fn take_over(
     identity: &Identity,
@@ -39,7 +39,7 @@ pub(super) async fn take_over(
         let request = RequestId::from_bytes(identity.entropy.id());
         let action = match known {
             Some(holder) if changes.is_empty() => return Ok(holder),
-            // In an office that is alone people sign in as they are known. The sync brings the news later.
+            // In an isolated office, users sign in with their stored account. A later sync applies the changes.
             Some(holder) if !readmits && identity.directory.alone().is_some() => return Ok(holder),
             Some(holder) => {
                 AccountAction::ChangeAccount { person: holder.person, revision: holder.account.revision, changes }
@@ -53,8 +53,8 @@ pub(super) async fn take_over(
         };
         match identity.accounts().change(Some(keeper), request, &action).await {
             Ok(done) => return Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?),
-            // An invited person has this user name. Use the id instead: directory users sign in through LDAP, whatever
-            // their user name is here.
+            // An invited user already has this user name. Use the id instead: directory users sign in through LDAP,
+            // whatever their user name is here.
             Err(refused) if status::has_reason(&refused, Refusal::NameTaken.reason()) && user_name != person.id => {
                 tracing::warn!("an LDAP user's name is already in use; using their id as the user name");
                 user_name = &person.id;
@@ -70,7 +70,8 @@ pub(super) async fn take_over(
     ))
 }
 
-/// Locks out a person who is no longer in the directory. Their messages and name stay; their user name is released.
+/// Locks out a user who is no longer in the directory. Their messages and display name stay, and their user name is
+/// released.
 pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) -> Result<(), Status> {
     for _ in 0..TRIES {
         let Some(holder) = find(identity, id).await? else { return Ok(()) };
@@ -104,14 +105,14 @@ fn met_another(refused: &Status) -> bool {
     [Refusal::RevisionStale, Refusal::AccountExists].iter().any(|it| status::has_reason(refused, it.reason()))
 }
 
-/// Finds the person with this directory id, either as external id or as subject at the identity provider.
+/// Finds the user with this directory id, either as external id or as subject at the identity provider.
 async fn find(identity: &Identity, id: &str) -> Result<Option<Holder>, Status> {
     let by_id = wire::FindAccounts { external_id: id.to_owned(), ..wire::FindAccounts::default() };
     if let Some(view) = identity.accounts().look_up(by_id).await? {
         return Holder::read(&view).map(Some);
     }
     let Some(holder) = identity.accounts().known(identity.auth.issuer(), id).await? else { return Ok(None) };
-    // A freely chosen id could collide with that of an invited person, a bot, or the directory's own account.
+    // A freely chosen id could collide with the id of an invited user, a bot, or the directory's own account.
     let known = &holder.account.attributes;
     if known.has(Attribute::UserName) || known.has(Attribute::Bot) || known.has(Attribute::ExternalId) {
         let text = "this LDAP user's id already belongs to another account: check ldap_id";
@@ -133,7 +134,7 @@ fn changes(person: &Person, user_name: &str, known: &Attributes, readmits: bool,
         (Attribute::Department, &person.department, 128),
         (Attribute::Email, &person.email, 254),
     ];
-    // People may edit these attributes themselves, so the directory only fills them in while they are empty.
+    // Users may edit these attributes themselves, so the directory only fills them in while they are empty.
     let language = person.language.split([',', ';']).next().unwrap_or_default();
     let first = [(Attribute::Office, person.office.as_str(), 128), (Attribute::Locale, language, 35)];
     let first = first.into_iter().filter(|(attribute, ..)| !known.has(*attribute));
@@ -181,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_has_changed_is_changed_and_what_is_ones_own_stays() {
+    fn sync_writes_only_differences_and_keeps_user_edits() {
         let known = Attributes::default().changed(&changes(&ann(), "ann", &Attributes::default(), true, 0));
         assert_eq!((known.text(Attribute::Name), known.text(Attribute::Office)), ("Ann Ott", "Denver"));
         assert!(changes(&ann(), "ann", &known, true, 0).is_empty());
@@ -193,7 +194,7 @@ mod tests {
 
     // Promise directory-is-followed.
     #[test]
-    fn whom_the_directory_locks_out_it_lets_in_again_and_nobody_else() {
+    fn directory_reactivates_only_users_that_it_deactivated() {
         let known = Attributes::default().changed(&changes(&ann(), "ann", &Attributes::default(), true, 0));
         let out = known.changed(&changes(&Person { inactive: true, ..ann() }, "ann", &known, true, 0));
         assert!(out.has(Attribute::Inactive));

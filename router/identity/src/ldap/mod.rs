@@ -1,8 +1,8 @@
-//! The company's directory over LDAP: people sign in by the password that they have there, and their accounts follow
-//! its entries.
+//! LDAP integration: users sign in with their directory password, and their accounts are synced from the directory's
+//! entries.
 //!
-//! Every router has the directory check passwords. One router at a time holds a lease, and polls for people who have
-//! come, changed or left.
+//! Every router checks passwords against the directory. One router at a time holds a lease, and polls for users who
+//! were added, changed or removed.
 
 mod accounts;
 mod sync;
@@ -50,14 +50,14 @@ impl Ldap {
         Some(Self { directory, every, most_leavers, wrong_passwords, checks: Semaphore::new(CHECKS) })
     }
 
-    /// Checks a name and password at the directory; the password is never stored.
+    /// Checks a name and password against the directory. The password is never stored.
     ///
-    /// Returns the person and whether the directory makes them an operator, or `None` if the credentials are wrong. A
-    /// first sign-in creates the account. `address` is the client's.
+    /// Returns the user and whether the directory makes them an operator, or `None` if the credentials are wrong. A
+    /// first sign-in creates the account. `address` is the client's address.
     ///
     /// # Errors
-    /// The directory or the cluster is unavailable, or so many attempts failed that the directory would soon lock the
-    /// account.
+    /// Fails if the directory or the cluster is unavailable, or if so many attempts failed that the directory would
+    /// soon lock the account.
     pub async fn check(
         &self,
         identity: &Identity,
@@ -102,8 +102,8 @@ impl Ldap {
         }
     }
 
-    /// The principal under which the sync changes accounts. The record thus attributes the changes to the directory,
-    /// and an operator can stop them by locking this account out.
+    /// Returns the principal under which the sync changes accounts. The audit log thus attributes the changes to the
+    /// directory, and an operator can stop them by locking this account out.
     async fn keeper(&self, identity: &Identity) -> Result<Principal, Status> {
         let (directory, holder) = leavers::directory(identity).await?;
         holder.check_active()?;

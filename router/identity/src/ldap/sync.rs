@@ -1,4 +1,4 @@
-//! Polls the directory for people and groups, on the one router that holds the lease.
+//! Polls the directory for users and groups, on the one router that holds the lease.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
@@ -23,20 +23,20 @@ use crate::context::Identity;
 use crate::leavers;
 use crate::scim::Scim;
 
-/// How often a router asks for the lease to sync, or renews it.
+/// How often a router requests or renews the sync lease.
 pub const LEASE_RENEWAL: Duration = Duration::from_secs(5);
 /// How long the lease lasts without renewal, in seconds.
 const HOLDS_S: u32 = 20;
 /// The longest delay before retrying a failed poll.
 const AGAIN: Duration = Duration::from_secs(10);
-/// Accounts that are changed at a time.
+/// The number of accounts that are changed concurrently.
 const AT_ONCE: usize = 16;
-/// People in a page.
+/// The page size for scanning stored users.
 const PAGE: u32 = 1_000;
 /// The assumed bound on replication lag between directory servers, in seconds. Active Directory replicates between
 /// sites every three hours.
 const LAG_S: i64 = 4 * 3_600;
-/// Servers whose marks are remembered.
+/// The maximum number of servers whose change marks are kept.
 const SERVERS: usize = 16;
 
 /// Why a round of the sync failed.
@@ -56,12 +56,12 @@ impl From<Status> for SyncError {
     }
 }
 
-/// What one round of the sync remembers for the next.
+/// The state that one round of the sync keeps for the next.
 #[derive(Default)]
 struct SyncState {
     /// The change mark of each imported entry, kept separately for each server that has returned it.
     marks: Marks,
-    /// Those whom the directory has, or had, by id.
+    /// The users imported from the directory, by directory id.
     people: HashMap<String, SyncedPerson>,
     groups: KnownGroups,
     /// Whether `people` includes the accounts that earlier polls imported.
@@ -71,20 +71,20 @@ struct SyncState {
 #[derive(Clone)]
 struct SyncedPerson {
     person: PersonId,
-    /// When the person's account ends in the directory, seconds since 1970.
+    /// When the user's directory account expires, in Unix seconds.
     ends_s: Option<i64>,
-    /// The directory has locked the person out.
+    /// Whether the directory has deactivated the user.
     is_out: bool,
     /// The change time of the last imported entry, as in [`PersonEntry::changed`]; empty if no poll has returned it.
     changed: String,
 }
 
-/// The known people whom a poll did not return.
+/// The known users whom a poll did not return.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Missing {
-    /// The ids of those who have left.
+    /// The ids of the users who were removed from the directory.
     left: Vec<String>,
-    /// How many have not replicated to this server yet; other servers had them recently.
+    /// The number of users that other servers returned recently, and that have not replicated to this server yet.
     awaited: usize,
 }
 
@@ -95,7 +95,7 @@ impl Ldap {
         let (mut own, mut others) = (turn.subscribe(), turn.subscribe());
         let look = async {
             loop {
-                // The sender lives as long as this does.
+                // This cannot fail, because the sender outlives this future.
                 let _ = own.wait_for(|own| *own).await;
                 tokio::select! {
                     _ = others.wait_for(|own| !*own) => {}
@@ -127,7 +127,7 @@ impl Ldap {
         }
     }
 
-    /// Runs one round of the sync. Leavers are locked out first, since nothing else is urgent.
+    /// Runs one round of the sync. Deprovisioned users are locked out first, since nothing else is urgent.
     async fn sync_once(&self, identity: &Identity, known: &mut SyncState) -> Result<(), SyncError> {
         let keeper = self.keeper(identity).await?;
         if !known.is_whole {
@@ -150,12 +150,13 @@ impl Ldap {
         let left = self.lock_out_leavers(identity, &keeper, known, &look, missing.left).await?;
         let came = take_over_changed(identity, &keeper, known, &look, &since).await;
         identity.metrics.ldap_people.set(look.there.len() as i64);
-        // A newly imported person may be in groups that have not changed, so read all groups again.
+        // A newly imported user may be in groups that have not changed, so read all groups again.
         if left != Some(0) || came > 0 {
             known.groups = KnownGroups::default();
         }
         if left.is_none() || missing.awaited > 0 {
-            // Syncing groups now would drop the missing people from them, and so from the walls between groups.
+            // Syncing groups now would drop the missing users from their groups, and so exempt them from information
+            // barriers.
             return Ok(());
         }
         let groups = self.directory.groups(&look.there, &mut known.groups).await?;
@@ -175,7 +176,8 @@ impl Ldap {
         Ok(())
     }
 
-    /// Locks out the leavers and returns their number; `None` if the lockout is held back as a likely mistake.
+    /// Locks out the deprovisioned users and returns their number, or `None` if the lockout is blocked as a likely
+    /// mistake.
     async fn lock_out_leavers(
         &self,
         identity: &Identity,
@@ -185,7 +187,7 @@ impl Ldap {
         left: Vec<String>,
     ) -> Result<Option<usize>, SyncError> {
         let people: Vec<PersonId> = left.iter().filter_map(|id| known.people.get(id)).map(|kept| kept.person).collect();
-        // An empty directory means lost data or a lost read permission, so hold back even a small lockout.
+        // An empty directory means lost data or a lost read permission, so block even a small lockout.
         let most = if look.there.is_empty() { 0 } else { self.most_leavers };
         let held = leavers::held(identity, &people, most).await?;
         identity.metrics.ldap_leavers_held.set(if held.is_some() { left.len() as i64 } else { 0 });
@@ -203,7 +205,7 @@ impl Ldap {
 }
 
 impl SyncState {
-    /// Finds the known people whom the poll did not return. Changes after `since` may not have reached all servers.
+    /// Finds the known users whom the poll did not return. Changes after `since` may not have reached all servers.
     fn missing(&self, look: &DirectorySnapshot, since: &str) -> Missing {
         let there: HashSet<&str> = look.there.iter().map(|there| there.id.as_str()).collect();
         let shown = self.marks.get(&look.server);
@@ -219,7 +221,7 @@ impl SyncState {
         missing
     }
 
-    /// Whether a lagging server would readmit a person whom another server has locked out since.
+    /// Returns whether a lagging server would readmit a user whom another server has locked out since.
     fn is_behind(&self, person: &Person, there: &PersonEntry, since: &str) -> bool {
         let kept = self.people.get(&person.id).filter(|kept| kept.is_out && !person.inactive);
         kept.is_some_and(|kept| there.changed < kept.changed && kept.changed.as_str() > since)
@@ -231,7 +233,7 @@ fn digits(at_s: i64) -> String {
     convert::timestamp_s(at_s).to_string().chars().filter(char::is_ascii_digit).take(14).collect()
 }
 
-/// Imports the changed entries, and returns how many people were new. Failed imports are retried at the next poll.
+/// Imports the changed entries, and returns how many users were new. Failed imports are retried at the next poll.
 async fn take_over_changed(
     identity: &Identity,
     keeper: &Principal,
@@ -265,21 +267,21 @@ async fn take_over_changed(
     came
 }
 
-/// Keeps requesting or renewing the lease, and publishes to `turn` whether this router holds it.
+/// Keeps requesting or renewing the lease, and publishes to `lease` whether this router holds it.
 async fn hold(identity: &Identity, turn: &watch::Sender<bool>) {
     let router: [u8; 16] = identity.entropy.id();
     loop {
         let take = wire::TakeTurn { what: "ldap".to_owned(), router: router.to_vec().into(), holds_s: HOLDS_S };
         match identity.upstream.call(None, Target::Meta, Call::TakeTurn(take)).await {
             Ok(Outcome::Turn(told)) => drop(turn.send_if_modified(|own| std::mem::replace(own, told.own) != told.own)),
-            // Keep the last state: without a leader of meta, no router can change anything.
+            // Keep the last state: while `meta` has no leader, no router can change anything.
             other => tracing::debug!(?other, "failed to request the LDAP sync lease"),
         }
         tokio::time::sleep(LEASE_RENEWAL).await;
     }
 }
 
-/// Loads the people whom earlier polls imported, by any router.
+/// Loads the users that earlier polls imported, on any router.
 async fn load_imported(identity: &Identity, keeper: &Principal) -> Result<HashMap<String, SyncedPerson>, Status> {
     let (mut found, mut after) = (HashMap::new(), bytes::Bytes::new());
     loop {
@@ -290,7 +292,7 @@ async fn load_imported(identity: &Identity, keeper: &Principal) -> Result<HashMa
         after = page.next;
         for view in &page.people {
             let known = Account::decode(&view.account).unwrap_or_default().attributes;
-            // People who have already left have no user name.
+            // Deprovisioned users have no user name.
             if let (true, true, Ok(person)) =
                 (known.has(Attribute::Ldap), known.has(Attribute::UserName), PersonId::from_slice(&view.person))
             {
@@ -323,7 +325,7 @@ mod tests {
         DirectorySnapshot { server: server.to_owned(), there, changed: vec![] }
     }
 
-    /// Ann and Ben, as a controller has shown them: Ann was changed an hour ago, and Ben long ago.
+    /// Returns the state after polling `dc1`: Ann was deactivated an hour ago, and Ben was last changed long ago.
     fn known() -> SyncState {
         let mut known = SyncState::default();
         for (number, id, changed_s) in [(1, "ann", NOW_S - 3_600), (2, "ben", NOW_S - 90_000)] {
@@ -336,7 +338,7 @@ mod tests {
 
     // Promise directory-is-followed.
     #[test]
-    fn whom_another_controller_does_not_have_yet_has_not_left() {
+    fn user_missing_on_lagging_server_is_not_deprovisioned() {
         assert_eq!(digits(NOW_S), "20270115080000");
         let (known, since) = (known(), digits(NOW_S - LAG_S));
         let left = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
@@ -345,15 +347,15 @@ mod tests {
         let at_same = known.missing(&look("dc1", vec![there("ben", 0)]), &since);
         assert_eq!(at_same, Missing { left: left(&["ann"]), awaited: 0 });
         let later = known.missing(&look("dc2", vec![there("ben", 0)]), &digits(NOW_S));
-        assert_eq!(later, Missing { left: left(&["ann"]), awaited: 0 }, "it had the time to hear of her");
+        assert_eq!(later, Missing { left: left(&["ann"]), awaited: 0 }, "the replication lag has passed");
     }
 
     #[test]
-    fn whom_one_controller_has_locked_out_another_one_does_not_let_in_by_what_is_older() {
+    fn stale_entry_on_lagging_server_does_not_reactivate_user() {
         let (known, since) = (known(), digits(NOW_S - LAG_S));
         let ann = Person { id: "ann".to_owned(), ..Person::default() };
         assert!(known.is_behind(&ann, &there("ann", NOW_S - 7_200), &since));
-        assert!(!known.is_behind(&ann, &there("ann", NOW_S - 60), &since), "she was let in again");
+        assert!(!known.is_behind(&ann, &there("ann", NOW_S - 60), &since), "a newer entry reactivates Ann");
         assert!(!known.is_behind(&Person { inactive: true, ..ann }, &there("ann", NOW_S - 7_200), &since));
     }
 }

@@ -1,5 +1,5 @@
-//! Changes that a directory's token may not make alone. They are put to a second operator, and the directory is told to
-//! try again.
+//! Changes that a directory's token may not make without approval. An approval request is created for a second
+//! operator, and the directory is asked to retry.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, Deed};
 use hansard_domain::{PersonId, Refusal};
@@ -15,7 +15,7 @@ use super::Scim;
 use crate::accounts::Holder;
 
 impl Scim<'_> {
-    /// Changes an account. `revision`: the one that was read; 0 for any.
+    /// Changes an account. `revision` is the revision that was read, or 0 to skip the check.
     pub(super) async fn change_account(
         &self,
         person: PersonId,
@@ -31,7 +31,8 @@ impl Scim<'_> {
         Err(self.ask_if_needed(refused).await)
     }
 
-    /// Maps a refusal to the status for the directory. A change of a person's sign-in name is put to the operators.
+    /// Maps a refusal to the status for the directory. If a change of a user's sign-in name needs approval, creates the
+    /// approval request.
     pub(super) async fn ask_if_needed(&self, refused: Status) -> Status {
         if !status::has_reason(&refused, Refusal::SecondPerson.reason()) {
             return refused;

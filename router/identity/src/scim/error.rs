@@ -6,7 +6,7 @@ use hansard_proto::status;
 use serde_json::{Value, json};
 use tonic::Code;
 
-/// A refusal.
+/// A SCIM error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Refused {
     /// The HTTP status.
@@ -18,23 +18,23 @@ pub struct Refused {
 }
 
 impl Refused {
-    /// A request that can never be right.
+    /// Builds a 400 error for an invalid request.
     pub(super) fn bad(kind: &'static str, detail: impl Into<String>) -> Self {
         Self { status: 400, kind: Some(kind), detail: detail.into() }
     }
 
-    /// There is no such thing.
+    /// Builds a 404 error.
     pub(super) fn not_found(what: &str) -> Self {
         Self { status: 404, kind: None, detail: format!("no {what}") }
     }
 
-    /// A uniqueness conflict.
+    /// Builds a 409 error for a uniqueness conflict.
     pub(super) fn taken(what: &str) -> Self {
         let detail = format!("{what} is already in use");
         Self { status: 409, kind: Some("uniqueness"), detail }
     }
 
-    /// As the response's body.
+    /// Returns the JSON body of the error response.
     pub(super) fn body(&self) -> Value {
         let schema = "urn:ietf:params:scim:api:messages:2.0:Error";
         let mut body = json!({"schemas": [schema], "status": self.status.to_string(), "detail": self.detail});

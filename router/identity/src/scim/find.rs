@@ -1,4 +1,4 @@
-//! Finds people by the attributes that a directory filters on, or lists them.
+//! Finds users by the attributes that a directory filters on, or lists them.
 
 use hansard_domain::PersonId;
 use hansard_proto::cluster::v1 as wire;
@@ -49,7 +49,7 @@ impl Scim<'_> {
         Ok(list(total, query.start, shown.map(|resource| query.project(resource)).collect()))
     }
 
-    /// Collects the matching users from all pages. The provider would create any user that is left out a second time.
+    /// Collects the matching users from all pages. If a user were omitted, the provider would create a duplicate.
     async fn all_found(&self, wanted: wire::FindAccounts, query: &Query) -> Result<Vec<Map<String, Value>>, Refused> {
         let (mut found, mut after) = (Vec::new(), bytes::Bytes::new());
         loop {

@@ -1,4 +1,4 @@
-//! The resource `Groups`. Members are changed one by one, however many there are.
+//! The `Groups` resource. Membership is changed incrementally, however large the group is.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -34,7 +34,7 @@ impl Group {
         Ok(Self { id, row: Account::decode(&view.row).map_err(|_| super::wrong_answer())? })
     }
 
-    /// What is shown but for the members.
+    /// Returns the SCIM resource, without its members.
     fn resource(&self, base: &str) -> Map<String, Value> {
         let known = &self.row.attributes;
         let mut resource = Map::new();
@@ -51,19 +51,19 @@ impl Group {
         self.row.members > FEW_MEMBERS
     }
 
-    /// Its version.
+    /// Returns the group's version, as a weak ETag.
     pub(super) fn version(&self) -> String {
         format!("W/\"{}\"", self.row.revision)
     }
 }
 
-/// What a request changes.
+/// The changes that a request makes to a group.
 #[derive(Debug, Default, PartialEq)]
 struct Changes {
     attributes: Attributes,
     add: BTreeSet<PersonId>,
     remove: BTreeSet<PersonId>,
-    /// All members other than those in `add` are to be removed.
+    /// Whether all members other than those in `add` are to be removed.
     only: bool,
 }
 
@@ -102,7 +102,7 @@ impl Changes {
 }
 
 impl Scim<'_> {
-    /// The group with this id.
+    /// Reads the group with this id.
     pub(super) async fn group(&self, id: &str) -> Result<Group, Refused> {
         let unknown = || Refused::not_found("group with this id");
         let id: GroupId = id.parse().map_err(|_| unknown())?;
@@ -117,7 +117,7 @@ impl Scim<'_> {
         Ok((page.groups.iter().map(Group::read).collect::<Result<_, _>>()?, page.more))
     }
 
-    /// A group, as asked for: with its members, unless they are not wanted.
+    /// Renders a group for a query, with its members unless the query excludes them.
     pub(super) async fn show_group(&self, group: &Group, query: &Query) -> Result<Value, Refused> {
         let mut resource = group.resource(&self.base);
         if query.shows("members") && group.row.members > 0 {
@@ -133,7 +133,7 @@ impl Scim<'_> {
         Ok(all.iter().filter_map(|id| PersonId::from_slice(id).ok()).collect())
     }
 
-    /// The ids of a group's members, or of a person's groups.
+    /// Returns the ids of a group's members, or with `groups` the ids of a user's groups.
     async fn memberships(&self, of: bytes::Bytes, groups: bool) -> Result<Vec<bytes::Bytes>, Refused> {
         let (mut found, mut after) = (Vec::new(), bytes::Bytes::new());
         loop {
@@ -148,7 +148,8 @@ impl Scim<'_> {
         }
     }
 
-    /// The groups of each person whom the filter names as a member. This avoids reading any group's full member list.
+    /// Returns the groups of each user whom the filter names as a member. This avoids reading any group's full member
+    /// list.
     async fn wanted_members(&self, query: &Query) -> Result<Vec<(String, BTreeSet<GroupId>)>, Refused> {
         let mut wanted = Vec::new();
         for (path, person) in query.filter.iter().filter(|(path, _)| path.is("members")) {
@@ -212,7 +213,7 @@ impl Scim<'_> {
         Ok(list(total, query.start, shown))
     }
 
-    /// Makes a group.
+    /// Creates a group (`POST`).
     pub(super) async fn create_group(&self, body: &Map<String, Value>) -> Result<Group, Refused> {
         let (changes, request) = (whole(body)?, self.draw());
         let id = GroupId::derive(self.who.person, request);
@@ -271,7 +272,7 @@ impl Scim<'_> {
         Ok(())
     }
 
-    /// Keeps the ids of people who exist. The server assigns ids, so an unknown one cannot become valid later.
+    /// Returns only the ids of existing users. The server assigns ids, so an unknown id cannot become valid later.
     async fn known(&self, people: &[PersonId]) -> Result<Vec<PersonId>, Refused> {
         let mut known = Vec::with_capacity(people.len());
         for part in people.chunks(super::MAX_COUNT as usize) {
@@ -314,7 +315,7 @@ impl Scim<'_> {
         let name = truncate(name, 200);
         let request = self.draw();
         let group = known.as_ref().map_or_else(|| GroupId::derive(self.who.person, request), |known| known.id);
-        // Groups in different folders of the directory may share a name, so fall back to one that includes the id.
+        // Groups in different folders of the directory may share a name, so fall back to a name that includes the id.
         for name in [name.to_owned(), format!("{name} ({})", truncate(external_id, 50))] {
             let mut attributes =
                 Attributes::default().with(Attribute::Name, &name).with(Attribute::ExternalId, external_id);
@@ -351,7 +352,7 @@ fn whole(body: &Map<String, Value>) -> Result<Changes, Refused> {
     let mut changes = Changes::default();
     for name in ["displayName", "externalId"] {
         let value = get(body, name).unwrap_or(&Value::Null);
-        changes.attributes.set(attribute(name).expect("it is one"), text(name, value)?);
+        changes.attributes.set(attribute(name).expect("the name is a known attribute"), text(name, value)?);
     }
     if !changes.attributes.has(Attribute::Name) {
         return Err(Refused::bad("invalidValue", "`displayName` is missing"));
@@ -373,7 +374,7 @@ fn text<'a>(name: &str, value: &'a Value) -> Result<&'a str, Refused> {
     }
 }
 
-/// The people whom a list of members names.
+/// Parses the user ids in a list of members.
 fn people(members: &Value) -> Result<BTreeSet<PersonId>, Refused> {
     let all = match members {
         Value::Null => return Ok(BTreeSet::new()),
@@ -386,7 +387,7 @@ fn people(members: &Value) -> Result<BTreeSet<PersonId>, Refused> {
         id.as_str().map(str::to_owned).ok_or_else(|| Refused::bad("invalidValue", wanted))
     };
     let ids = all.iter().map(id).collect::<Result<Vec<_>, _>>()?;
-    // A value that is not one of our ids names no person, and is skipped.
+    // A value that is not a Hansard id cannot name a user, and is skipped.
     Ok(ids.iter().filter_map(|id| id.parse().ok()).collect())
 }
 
@@ -395,7 +396,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn members_come_and_go_in_the_words_of_entra_id() {
+    fn entra_id_patch_adds_and_removes_members() {
         let (ann, ben) = ("a1".repeat(16), "b1".repeat(16));
         let changes = |operations: Value| {
             let mut changes = Changes::default();

@@ -1,4 +1,4 @@
-//! Links a SCIM user to their identity at the company's sign-in, and decides whether they may be locked out.
+//! Links a SCIM user to their subject at the identity provider, and decides whether they may be locked out.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
 use hansard_domain::{PersonId, Refusal};
@@ -14,13 +14,13 @@ use crate::leavers;
 pub(super) const REFUSED_ID: &str = "urn:hansard:refused-external-id";
 
 impl Scim<'_> {
-    /// Links the user to the directory's id for them, so that signing in at the identity provider with that id yields
-    /// the same person.
+    /// Links the user to their external id in the directory, so that signing in at the identity provider with that id
+    /// yields the same user.
     ///
-    /// This also holds when the id changes, as Entra ID's do once its mapping is corrected. `id` is the new id, or
-    /// empty.
+    /// This also holds when the id changes, as Entra ID's ids do once its attribute mapping is corrected. `id` is the
+    /// new id, or empty.
     ///
-    /// Returns whether the account takes the id. A deactivated user is locked out even if it does not.
+    /// Returns whether the id should be stored in the account. A deactivated user is locked out either way.
     pub(super) async fn tie(&self, user: &User, id: &str, inactive: bool) -> Result<bool, Refused> {
         let before = user.account.attributes.text(Attribute::ExternalId);
         if inactive != user.account.attributes.has(Attribute::Inactive) {
@@ -39,7 +39,7 @@ impl Scim<'_> {
         }
     }
 
-    /// The person who has this subject at the identity provider.
+    /// Finds the user who has this subject at the identity provider.
     pub(super) async fn signs_in_by(&self, id: &str) -> Result<Option<Holder>, Refused> {
         match id.is_empty() {
             true => Ok(None),
@@ -47,7 +47,7 @@ impl Scim<'_> {
         }
     }
 
-    /// Links a person to a subject at the identity provider that is not in use yet.
+    /// Links a user to a subject at the identity provider that is not in use yet.
     async fn link(&self, person: PersonId, id: &str, is_new: bool, inactive: bool) -> Result<bool, Refused> {
         let (issuer, subject) = (self.identity.auth.issuer().to_owned(), id.to_owned());
         let link = AccountAction::LinkSubject { person, issuer, subject };
@@ -71,7 +71,7 @@ impl Scim<'_> {
         Err(self.ask_if_needed(refused).await.into())
     }
 
-    /// Applies the user's active state to a separate person who signed in with this id before the directory assigned
+    /// Applies the user's active state to a separate account that signed in with this id before the directory assigned
     /// it.
     async fn follow(&self, person: PersonId, id: &str, inactive: bool) -> Result<(), Refused> {
         let Some(other) = self.signs_in_by(id).await? else { return Ok(()) };
@@ -84,8 +84,8 @@ impl Scim<'_> {
         Ok(self.change_account(other.person, 0, changes).await?)
     }
 
-    /// Builds the refusal for an id that belongs to another person. The id is remembered, so that deactivating this
-    /// user also locks out the person who signs in with it.
+    /// Builds the refusal for an id that belongs to another account. The id is stored, so that deactivating this user
+    /// also locks out the account that signs in with it.
     async fn refuse_id(&self, user: &User, id: &str, other: &Holder) -> Result<Refused, Refused> {
         if other.account.attributes.has(Attribute::UserName) {
             return Ok(Refused::taken("this externalId"));
@@ -98,8 +98,8 @@ impl Scim<'_> {
         Ok(Refused { status: 409, kind: Some("uniqueness"), detail: detail.to_owned() })
     }
 
-    /// Checks the guard against mass lockouts. If it holds, the directory is told to retry, since an operator may
-    /// confirm the lockout.
+    /// Checks the guard against mass lockouts. If the lockout is blocked, the directory is asked to retry, since an
+    /// operator may confirm it.
     pub(super) async fn check_leaver(&self, person: PersonId) -> Result<(), Refused> {
         match leavers::held(self.identity, &[person], self.identity.most_leavers).await? {
             Some(detail) => Err(Refused { status: 503, kind: None, detail }),

@@ -1,8 +1,8 @@
-//! SCIM 2.0 (RFC 7643 and 7644): the company's directory provisions people and groups, by a token with the scope
+//! SCIM 2.0 (RFC 7643 and 7644): the company's directory provisions users and groups, using a token with the scope
 //! `provision`.
 //!
-//! A SCIM user is a person whose account has a user name. People who leave the directory are locked out, never deleted.
-//! The HTTP server needs only [`answer`].
+//! A SCIM user is an account that has a user name. Users who leave the directory are locked out, never deleted. The
+//! HTTP server's only entry point is [`handle`].
 
 mod approval;
 mod error;
@@ -34,16 +34,16 @@ use crate::context::Identity;
 pub use error::Refused;
 use query::Query;
 
-/// Where it is served.
+/// The path prefix of the SCIM endpoints.
 pub(crate) const PREFIX: &str = "/scim/v2";
-/// Bytes of a request's body: a group's members, 1,000 at a time and more.
+/// The maximum size of a request body, in bytes. It fits more than 1,000 group members.
 pub const BODY_BYTES: usize = 1 << 20;
-/// Resources in a page, at most.
+/// The maximum number of resources in a page.
 const MAX_COUNT: u32 = 1_000;
-/// Resources in a page when the provider does not say.
+/// The number of resources in a page if the request gives no `count`.
 const DEFAULT_COUNT: usize = 100;
 
-/// The context of one request: its caller, and the URL that it came by.
+/// The context of one request: its caller, and the base URL that it used.
 pub struct Scim<'a> {
     identity: &'a Identity,
     who: Principal,
@@ -60,7 +60,7 @@ struct ScimResponse {
     location: Option<String>,
 }
 
-/// Answers a request whose path begins with [`PREFIX`]. `who` is the result of authenticating it.
+/// Handles a request whose path begins with [`PREFIX`]. `who` is the result of authenticating the request.
 pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
     let scim_response = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
         Ok(scim) => scim.serve(&request).await,
@@ -87,7 +87,7 @@ pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request
 }
 
 impl<'a> Scim<'a> {
-    /// A context for provisioning by another protocol than SCIM, such as LDAP.
+    /// Creates a context for provisioning through another protocol, such as LDAP.
     pub fn by(identity: &'a Identity, who: Principal) -> Self {
         Self { identity, who, base: String::new() }
     }
@@ -105,7 +105,8 @@ impl<'a> Scim<'a> {
     }
 }
 
-/// The base URL by which a directory reaches this router: the configured one, or else from the request's host.
+/// Returns the base URL at which a directory reaches this router: the configured URL, or else a URL built from the
+/// request's host.
 fn place(public_url: Option<&str>, advertise_ws: &str, host: &str) -> String {
     let own = advertise_ws.replacen("ws", "http", 1);
     let own = own.strip_suffix("/v1/connect").unwrap_or(&own);
@@ -148,7 +149,7 @@ impl Scim<'_> {
             ("PATCH", ["Groups", id]) => {
                 let group = self.patch_group(id, &body()?, seen).await?;
                 match group.is_large() && !query.names_attributes() {
-                    // RFC 7644, 3.5.2 leaves it open whether a change is answered by the group, and Microsoft asks for none.
+                    // RFC 7644, 3.5.2 allows a response without the group, which is what Microsoft asks for.
                     true => ScimResponse { version: Some(group.version()), ..ScimResponse::nothing() },
                     false => self.group_shown(&group, &query, 200).await?,
                 }
@@ -205,7 +206,7 @@ impl Scim<'_> {
         self.identity.accounts().change(Some(&self.who), request, action).await
     }
 
-    /// Draws a fresh request id. Providers send none, so a repeated request simply finds the result of the first.
+    /// Generates a new request id. Providers send none, so a repeated request simply finds the result of the first.
     fn draw(&self) -> RequestId {
         RequestId::from_bytes(self.identity.entropy.id())
     }
@@ -246,7 +247,7 @@ pub fn read(filter: &str, change: &str) -> Result<(), Refused> {
     Ok(())
 }
 
-/// Adds what all resources have.
+/// Adds the attributes that all resources have: `schemas`, `id` and `meta`.
 fn finish(
     resource: &mut Map<String, Value>,
     schemas: Value,
@@ -269,7 +270,7 @@ fn finish(
     resource.insert("meta".to_owned(), meta);
 }
 
-/// Checks the precondition `If-Match`. `seen` is that header's value, or empty if there is none.
+/// Checks the `If-Match` precondition. `if_match` is the header's value, or empty if there is none.
 fn check_version(seen: &str, version: &str) -> Result<(), Refused> {
     if seen.is_empty() || seen.split(',').any(|one| one.trim() == "*" || one.trim() == version) {
         return Ok(());
@@ -281,7 +282,7 @@ fn check_version(seen: &str, version: &str) -> Result<(), Refused> {
     })
 }
 
-/// A URL's parameters.
+/// Parses a URL's query string.
 fn parameters(query: &str) -> Map<String, Value> {
     let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
     pairs.map(|(name, value)| (decoded(name), decoded(value).into())).collect()
@@ -322,14 +323,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parameters_are_read_as_browsers_and_providers_write_them() {
+    fn query_parameters_are_percent_and_plus_decoded() {
         let found = parameters("filter=userName+eq%20%22a%2Bb%25%22&count=%zz&x");
         assert_eq!(found["filter"], "userName eq \"a+b%\"");
         assert_eq!((found["count"].as_str(), found.len()), (Some("%zz"), 2));
     }
 
     #[test]
-    fn a_resource_is_where_its_directory_finds_it() {
+    fn base_url_prefers_public_url_then_request_host() {
         let own = "ws://127.0.0.1:7501/v1/connect";
         assert_eq!(place(Some("https://chat.example.com"), own, "10.0.0.1:7501"), "https://chat.example.com");
         assert_eq!(place(None, own, "chat:7501"), "http://chat:7501");
@@ -337,7 +338,7 @@ mod tests {
     }
 
     #[test]
-    fn versions_must_be_those_that_were_seen() {
+    fn if_match_must_list_the_current_version() {
         assert!(check_version("", "W/\"1\"").is_ok() && check_version("W/\"0\", W/\"1\"", "W/\"1\"").is_ok());
         assert_eq!(check_version("W/\"0\"", "W/\"1\"").unwrap_err().status, 412);
     }

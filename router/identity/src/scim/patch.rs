@@ -6,9 +6,9 @@ use super::error::Refused;
 use super::path::{Path, get, key, same};
 use super::schema::ENTERPRISE;
 
-/// Operations in one request.
+/// The maximum number of operations in one request.
 const MAX_OPERATIONS: usize = 1_000;
-/// Attributes that are true or false, however they are written.
+/// The boolean attributes, whose values may also be sent as strings.
 const TRUTHS: [&str; 2] = ["active", "primary"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,7 +27,7 @@ pub(super) struct Operation {
     pub(super) value: Value,
 }
 
-/// The changes that a request's body asks for.
+/// Parses the operations in a request's body.
 pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Refused> {
     let wanted = || Refused::bad("invalidSyntax", "the body must contain `Operations`, a list of at most 1,000 items");
     let listed =
@@ -87,7 +87,7 @@ fn spread(op: Op, path: Path, value: Value, found: &mut Vec<Operation>) -> Resul
 }
 
 impl Operation {
-    /// Makes the change.
+    /// Applies the operation to a resource.
     pub(super) fn apply(&self, resource: &mut Map<String, Value>) -> Result<(), Refused> {
         let Some(schema) = &self.path.schema else { return self.change(resource) };
         // Okta's schema names have an extra last segment, which is parsed as if it were an attribute.
@@ -162,7 +162,7 @@ impl Operation {
         Ok(())
     }
 
-    /// Sets a part of something, or takes it away.
+    /// Sets or removes a sub-attribute of a complex value.
     fn set(&self, whole: &mut Map<String, Value>, part: &str) -> Result<(), Refused> {
         let name = key(whole, part);
         match self.op {
@@ -212,7 +212,7 @@ fn is(one: &Value, named: &Value) -> bool {
     }
 }
 
-/// Normalizes boolean attributes, which Entra ID sends as strings.
+/// Normalises boolean attributes, which Entra ID sends as strings.
 fn tidy(name: &str, value: &Value) -> Result<Value, Refused> {
     if !TRUTHS.iter().any(|truth| truth.eq_ignore_ascii_case(name)) || value.is_null() {
         return Ok(value.clone());
@@ -233,7 +233,7 @@ mod tests {
     use super::*;
 
     fn patched(resource: Value, operations: Value) -> Value {
-        let Value::Object(mut resource) = resource else { panic!("it is one") };
+        let Value::Object(mut resource) = resource else { panic!("the resource must be an object") };
         let body = json!({"Operations": operations});
         for one in super::operations(body.as_object().unwrap()).unwrap() {
             one.apply(&mut resource).unwrap();
@@ -243,7 +243,7 @@ mod tests {
 
     // Promise directory-is-followed.
     #[test]
-    fn people_are_locked_out_in_the_words_of_entra_id_and_okta() {
+    fn entra_id_and_okta_patches_deactivate_a_user() {
         for words in [
             json!({"op": "Replace", "path": "active", "value": "False"}),
             json!({"op": "Add", "path": "active", "value": "False"}),
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn names_with_dots_and_extensions_are_set_without_a_path() {
+    fn dotted_and_extension_attributes_are_set_without_a_path() {
         let value = json!({"name.givenName": "Kkom", format!("{ENTERPRISE}:employeeNumber"): "A1"});
         let found = patched(json!({"name": {"familyName": "X"}}), json!([{"op": "replace", "value": value}]));
         assert_eq!(
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_companys_own_extension_is_changed_as_entra_id_and_okta_write_it() {
+    fn entra_id_and_okta_patches_change_custom_extensions() {
         // Microsoft, "Develop a SCIM endpoint": `tag`.
         let own = "urn:ietf:params:scim:schemas:extension:CustomExtensionName:2.0:User";
         let by_path = json!([
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn values_of_lists_are_changed_one_by_one() {
+    fn list_values_can_be_added_and_removed_individually() {
         let emails = json!({"emails": [{"type": "home", "value": "h"}]});
         let set = json!([{"op": "Replace", "path": "emails[type eq \"work\"].value", "value": "w"}]);
         let both = patched(emails, set);
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn what_makes_no_sense_is_refused() {
+    fn invalid_patch_operations_are_refused() {
         for bad in [
             json!([]),
             json!([{"op": "move", "path": "title"}]),
