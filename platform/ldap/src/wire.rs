@@ -1,5 +1,5 @@
-//! Owns the socket to a server. ldap3 gets one end of a socket pair instead, and through it only messages that are
-//! [within bounds](crate::ber). That is why TLS is handled here, too.
+//! Owns the socket to a server. ldap3 gets one end of a socket pair instead, and receives only messages that are
+//! [within the size and depth limits](crate::ber). TLS is therefore handled here too.
 
 use std::convert::Infallible;
 use std::io::{self, ErrorKind};
@@ -16,15 +16,16 @@ use tokio_rustls::TlsConnector;
 use crate::ber;
 use crate::config::said;
 
-/// The request for StartTLS (RFC 4511, 4.14.1), as the first message.
+/// The StartTLS request (RFC 4511, 4.14.1), encoded as the connection's first message.
 const START_TLS: &[u8] = b"\x30\x1d\x02\x01\x01\x77\x18\x80\x161.3.6.1.4.1.1466.20037";
-/// The tag of its answer, an ExtendedResponse.
+/// The tag of an ExtendedResponse, which is the response to StartTLS.
 const EXTENDED_RESPONSE: u8 = 0x78;
 
-/// The task that speaks with the server. An error of the kind `Other` says that the server's answer was no LDAP.
+/// The task that drives the connection. An I/O error of kind `Other` means that the server's response was not valid
+/// LDAP.
 pub(crate) type Driver = JoinHandle<Result<(), LdapError>>;
 
-/// Connects to a server whose URL was checked. `plaintext`: `ldap://` goes without StartTLS.
+/// Connects to a server. `url` must already be validated. With `plaintext`, `ldap://` URLs skip StartTLS.
 pub(crate) async fn open(url: &str, plaintext: bool, tls: Arc<ClientConfig>) -> Result<(Ldap, Driver), LdapError> {
     let (host, port) = host_and_port(url);
     let mut server = TcpStream::connect((host, port)).await?;
@@ -59,7 +60,7 @@ async fn start_tls(server: &mut TcpStream) -> io::Result<()> {
     }
 }
 
-/// The result code of an ExtendedResponse, and what the server says of it.
+/// Returns the result code and the diagnostic message of an ExtendedResponse.
 fn result_of(answer: &[u8]) -> Option<(&[u8], &[u8])> {
     let (_, message, _) = ber::split(answer)?;
     let (_, _id, rest) = ber::split(message)?;
@@ -69,7 +70,7 @@ fn result_of(answer: &[u8]) -> Option<(&[u8], &[u8])> {
     Some((code, ber::split(rest)?.1))
 }
 
-/// Has ldap3 speak with this server.
+/// Connects ldap3 to `server` through the relay, and spawns the driver task.
 async fn attach(server: impl AsyncRead + AsyncWrite + Send + 'static) -> Result<(Ldap, Driver), LdapError> {
     let (ours, theirs) = UnixStream::pair()?;
     let settings = LdapConnSettings::new().set_std_stream(StdStream::Unix(theirs.into_std()?));
@@ -78,7 +79,7 @@ async fn attach(server: impl AsyncRead + AsyncWrite + Send + 'static) -> Result<
         let mut relayed = Ok(());
         let relaying = async {
             relayed = relay(server, ours).await;
-            // ldap3 still reads what was passed on, and then finds the line closed.
+            // Keep waiting, so that ldap3 reads the messages already relayed before it sees the closed socket.
             std::future::pending::<Infallible>().await
         };
         let driven = tokio::select! {
@@ -91,7 +92,7 @@ async fn attach(server: impl AsyncRead + AsyncWrite + Send + 'static) -> Result<
     Ok((ldap, driver))
 }
 
-/// Passes questions on as they are, and answers message by message, until one side ends.
+/// Forwards requests unchanged, and responses one validated message at a time, until either side closes.
 async fn relay(server: impl AsyncRead + AsyncWrite, mut ldap3: UnixStream) -> io::Result<()> {
     let ((from_server, mut to_server), (mut from_ldap3, mut to_ldap3)) = (tokio::io::split(server), ldap3.split());
     let answers = async {
@@ -112,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_server_is_asked_at_the_port_of_its_scheme_unless_another_one_is_named() {
+    fn port_defaults_to_that_of_the_scheme() {
         let urls = ["ldap://dc1", "ldaps://dc1/", "ldap://dc1:3268", "ldaps://[::1]", "ldaps://[::1]:3269/"];
         assert_eq!(urls.map(host_and_port), [("dc1", 389), ("dc1", 636), ("dc1", 3268), ("::1", 636), ("::1", 3269)]);
     }
