@@ -8,17 +8,17 @@ use std::thread;
 
 use super::*;
 
-/// What befalls a write.
+/// A fault that the mock injects into a write.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Mishap {
-    /// The connection breaks before the object is stored, or before that is told.
+    /// The connection breaks before the object is stored. With `BreaksAfter`, it breaks before the response is sent.
     BreaksBefore,
     BreaksAfter,
-    /// Another write of the same name is under way, and comes to nothing.
+    /// A 409 response, caused by a concurrent write of the same name that then fails.
     Conflict,
 }
 
-/// Enough of S3 for single objects. Like Google's it knows no deletion of many.
+/// A minimal S3 server for single objects. Like Google Cloud Storage, it does not support bulk deletion.
 #[derive(Default)]
 struct Bucket {
     objects: HashMap<String, Vec<u8>>,
@@ -28,7 +28,7 @@ struct Bucket {
 }
 
 impl Bucket {
-    /// The status and the body of an answer; none if the connection breaks. `head` is in small letters.
+    /// Returns the response's status and body, or `None` to break the connection. `head` must be in lowercase.
     fn answer(&mut self, head: &str, body: Vec<u8>) -> Option<(u16, Vec<u8>)> {
         let mut words = head.split(' ');
         let (method, name) = (words.next()?, words.next()?.to_owned());
@@ -71,7 +71,7 @@ impl Bucket {
         stream.write_all(&body).ok()
     }
 
-    /// `options` are added to its location.
+    /// Starts the server and opens it as a store, with `options` appended to the URL.
     fn open(self, options: &str) -> Objects {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let place = format!("s3://chat?endpoint=http://{}{options}", listener.local_addr().unwrap());
@@ -89,7 +89,7 @@ impl Bucket {
 const CONTENT: Bytes = Bytes::from_static(b"content");
 
 #[tokio::test]
-async fn a_write_outlives_a_broken_connection_and_a_conflict_and_replaces_nothing() {
+async fn create_retries_after_faults_and_never_overwrites() {
     for mishap in [Mishap::BreaksBefore, Mishap::BreaksAfter, Mishap::Conflict] {
         let objects = Bucket { mishaps: [mishap].into(), ..Bucket::default() }.open("");
         objects.create("a", CONTENT).await.unwrap_or_else(|error| panic!("{mishap:?}: {error}"));
@@ -100,7 +100,7 @@ async fn a_write_outlives_a_broken_connection_and_a_conflict_and_replaces_nothin
 }
 
 #[tokio::test]
-async fn objects_are_deleted_where_that_is_known_of_single_ones_alone() {
+async fn delete_works_without_bulk_delete_support() {
     let objects = Bucket::default().open("");
     objects.create("a", CONTENT).await.unwrap();
     objects.delete("a").await.unwrap();
@@ -108,18 +108,18 @@ async fn objects_are_deleted_where_that_is_known_of_single_ones_alone() {
 }
 
 #[tokio::test]
-async fn a_store_that_replaces_objects_unasked_is_found_out_and_counted() {
+async fn store_that_ignores_conditions_is_detected() {
     let good = Bucket::default().open("");
     good.check_conditions("tried").await.unwrap();
     assert_eq!(good.troubles(), 0);
     let bad = Bucket { ignores_conditions: true, ..Bucket::default() }.open("");
     assert!(bad.check_conditions("tried").await.unwrap_err().to_string().contains("If-None-Match"));
-    assert_eq!(bad.troubles(), 1, "so that an alert tells of it");
+    assert_eq!(bad.troubles(), 1, "the failure is counted for alerts");
     assert!(matches!(bad.read("tried").await, Err(ObjectsError::Missing(_))));
 }
 
 #[tokio::test]
-async fn a_store_that_knows_no_checksums_is_named_with_the_remedy() {
+async fn checksum_rejection_suggests_disabling_checksums() {
     let bucket = || Bucket { refuses_checksums: true, ..Bucket::default() };
     let refused = bucket().open("").create("a", CONTENT).await.unwrap_err().to_string();
     assert!(refused.contains("checksums=false"), "{refused}");

@@ -21,11 +21,12 @@ impl std::fmt::Debug for Credentials {
 }
 
 impl Credentials {
-    /// `AWS_ACCESS_KEY_ID` with `AWS_SECRET_ACCESS_KEY` (and `AWS_SESSION_TOKEN`), or the profile `AWS_PROFILE` of
-    /// `AWS_SHARED_CREDENTIALS_FILE`, which is `~/.aws/credentials` where nothing is said. No machine is asked for any.
+    /// Reads `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and the optional `AWS_SESSION_TOKEN`. If those are unset,
+    /// reads the profile `AWS_PROFILE` from `AWS_SHARED_CREDENTIALS_FILE`, which defaults to `~/.aws/credentials`. No
+    /// metadata service is contacted.
     ///
     /// # Errors
-    /// There are none, or the file can't be read.
+    /// Fails if no credentials are found, or the file cannot be read.
     pub fn from_environment() -> Result<Self, ObjectsError> {
         let of = |name: &str| env::var(name).ok().filter(|value| !value.is_empty());
         if let (Some(id), Some(secret)) = (of("AWS_ACCESS_KEY_ID"), of("AWS_SECRET_ACCESS_KEY")) {
@@ -38,10 +39,10 @@ impl Credentials {
         Self::from_file(&file, &of("AWS_PROFILE").unwrap_or_else(|| "default".to_owned()))
     }
 
-    /// A profile of such a file.
+    /// Reads a profile from an AWS credentials file.
     ///
     /// # Errors
-    /// It can't be read, or has no keys there.
+    /// Fails if the file cannot be read, or the profile has no keys.
     pub fn from_file(file: &Path, profile: &str) -> Result<Self, ObjectsError> {
         let shown = file.display();
         let text = hansard_text::read(file)
@@ -75,11 +76,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_profile_is_read_and_nothing_is_shown() {
+    fn profile_is_parsed_and_debug_hides_keys() {
         let text = "[default]\naws_access_key_id = a\n\n[ backup ]\n# keys\naws_access_key_id=b\naws_secret_access_key = c=d\n[x]\n";
         let found = Credentials::parse(text, "backup").unwrap();
         assert_eq!((&*found.id, &*found.secret, &found.session), ("b", "c=d", &None));
-        assert_eq!(Credentials::parse(text, "default"), None, "half a pair is none");
+        assert_eq!(Credentials::parse(text, "default"), None, "the secret key is missing");
         assert_eq!(Credentials::parse(text, "other"), None);
         assert_eq!(format!("{found:?}"), "Credentials");
     }

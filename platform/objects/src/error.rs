@@ -3,41 +3,36 @@
 /// Why an operation on an object store failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ObjectsError {
-    /// The place can't be used.
+    /// The location is invalid, or the store there is unusable.
     #[error("{0}")]
     Location(String),
-    /// A bucket can't be opened without them.
+    /// The credentials for a bucket are missing or unreadable.
     #[error("{0}")]
     Credentials(String),
-    /// No name for an object.
     #[error("invalid object name {0:?}")]
     Name(String),
-    /// There is no such object.
     #[error("object {0} does not exist")]
     Missing(String),
-    /// There is one already.
     #[error("object {0} already exists")]
     Exists(String),
-    /// The store refuses, and will again.
+    /// The store refused the request, and a retry would not help.
     #[error("{place} refused the request for {name}: {why}")]
     Refused {
-        /// The store.
+        /// The store's location.
         place: String,
-        /// The object.
+        /// The object's name.
         name: String,
-        /// In its words.
         why: String,
     },
-    /// It may work later.
+    /// The request failed, but a retry may succeed.
     #[error("the request to {place} for {name} failed: {why}")]
     Failed {
-        /// The store.
+        /// The store's location.
         place: String,
-        /// The object.
+        /// The object's name.
         name: String,
-        /// What is known.
         why: String,
-        /// It did not say anything for long.
+        /// Whether the request timed out.
         silent: bool,
     },
 }
@@ -61,7 +56,7 @@ impl ObjectsError {
     }
 }
 
-/// Whether it comes from a connection on which nothing moved.
+/// Returns whether the error was caused by an I/O timeout.
 fn is_silence(error: &(dyn std::error::Error + 'static)) -> bool {
     let mut causes = std::iter::successors(Some(error), |error| error.source());
     causes.any(|cause| {
@@ -70,7 +65,7 @@ fn is_silence(error: &(dyn std::error::Error + 'static)) -> bool {
     })
 }
 
-/// The error and all that it comes from: the last one says most.
+/// Formats the error with its chain of causes, since the innermost cause is the most informative.
 fn lowest(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut below = error.source();

@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
 
-/// After so long somebody should hear that a store has not answered. Large objects on a slow line take longer.
+/// The time after which a pending call is counted and logged as slow. Large objects on a slow link can take longer than
+/// this.
 const LONG: Duration = Duration::from_secs(15);
 
-/// Between two lines about the same store: many calls may wait.
+/// The minimum interval between two warnings about the same store, since many calls may be waiting.
 const QUIET: Duration = Duration::from_secs(60);
 
 /// Counts one store's failed and slow calls, and limits how often slow ones are logged.
@@ -38,7 +39,7 @@ impl FailureCounter {
         is_due
     }
 
-    /// Waits for a call, and says so if it takes long.
+    /// Awaits `call`, and counts and logs it if it is slow.
     pub(crate) async fn watch<T>(&self, place: &str, name: &str, call: impl Future<Output = T>) -> T {
         let mut call = pin!(call);
         if let Ok(done) = timeout(LONG, &mut call).await {
@@ -57,7 +58,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn calls_that_take_long_are_counted_while_they_wait() {
+    async fn slow_call_is_counted_while_still_pending() {
         let troubles = FailureCounter::default();
         troubles.watch("s3://here", "a", tokio::time::sleep(LONG / 2)).await;
         assert_eq!(troubles.count(), 0);

@@ -27,13 +27,14 @@ use tower::Service;
 
 use crate::idle_timeout::IdleTimeout;
 
-/// How long a connection may take.
+/// The timeout for establishing a connection, including the TLS handshake.
 const CONNECT: Duration = Duration::from_secs(10);
 
-/// Bytes that the system may hold of what is sent: on a slow line they are minutes otherwise, in which nothing seems to move.
+/// The size of the socket's send buffer. On a slow link, a larger buffer takes minutes to drain, and the connection
+/// appears idle meanwhile.
 const SEND_BUFFER: u32 = 256 << 10;
 
-/// Makes the clients of stores.
+/// Creates the HTTP client of a store.
 #[derive(Debug, Default)]
 pub(crate) struct Connector {}
 
@@ -47,7 +48,7 @@ impl HttpConnector for Connector {
 
 fn tls() -> Result<TlsConnector, String> {
     let mut roots = RootCertStore::empty();
-    // Lists hold some that this TLS library refuses; the others still count.
+    // Skip the system certificates that rustls cannot parse.
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
     let provider = Arc::new(crypto::aws_lc_rs::default_provider());
     let config = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
@@ -83,7 +84,7 @@ impl HttpService for Http {
     }
 }
 
-/// Connects to where a request goes.
+/// Opens a connection to a request's URI.
 #[derive(Clone)]
 struct Dial {
     tls: TlsConnector,
@@ -110,7 +111,7 @@ impl Service<Uri> for Dial {
 async fn connect(uri: Uri, tls: TlsConnector) -> io::Result<TokioIo<Stream>> {
     let secure = uri.scheme_str() == Some("https");
     let host = uri.host().ok_or_else(|| io::Error::other("the URL has no host"))?;
-    // An IPv6 address stands in brackets.
+    // Strip the brackets of an IPv6 address.
     let host = host.trim_matches(['[', ']']).to_owned();
     let port = uri.port_u16().unwrap_or(if secure { 443 } else { 80 });
     let plain = IdleTimeout::new(dial(&host, port).await?);
@@ -121,7 +122,7 @@ async fn connect(uri: Uri, tls: TlsConnector) -> io::Result<TokioIo<Stream>> {
     Ok(TokioIo::new(Stream(Box::new(tls.connect(name, plain).await?))))
 }
 
-/// Connects to the first of a host's addresses that answers.
+/// Connects to the first of the host's addresses that accepts the connection.
 async fn dial(host: &str, port: u16) -> io::Result<TcpStream> {
     let mut last = io::Error::new(io::ErrorKind::NotFound, "the host name did not resolve to any address");
     for address in tokio::net::lookup_host((host, port)).await? {
@@ -142,7 +143,7 @@ trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Io for T {}
 
-/// A connection, with TLS or without.
+/// A connection, with or without TLS.
 struct Stream(Box<dyn Io>);
 
 impl Connection for Stream {

@@ -8,7 +8,8 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep};
 
-/// How long a connection may move no byte, in either direction. There is no bound for a whole request: it takes as long as its line needs.
+/// The maximum time without a byte transferred in either direction. This does not limit a whole request, which may be
+/// slow on a slow link.
 const SILENCE: Duration = Duration::from_secs(30);
 
 /// A connection that fails once it has been idle for too long.
@@ -22,7 +23,7 @@ impl<T> IdleTimeout<T> {
         Self { io, silence: Box::pin(sleep(SILENCE)) }
     }
 
-    /// Begins to wait anew after what has moved, and ends what waits for too long.
+    /// Resets the timer if the I/O made progress, and fails a pending operation once the timer expires.
     fn watch<R>(&mut self, cx: &mut Context<'_>, moved: Poll<io::Result<R>>) -> Poll<io::Result<R>> {
         if moved.is_ready() {
             self.silence.as_mut().reset(Instant::now() + SILENCE);
@@ -61,7 +62,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_slow_line_is_waited_for_and_a_dead_one_is_not() {
+    async fn slow_connection_survives_and_idle_one_times_out() {
         let (near, mut far) = tokio::io::duplex(1);
         let (mut near, begun) = (IdleTimeout::new(near), Instant::now());
         let slow = async {

@@ -1,12 +1,13 @@
-//! Objects outside the cluster: a directory, or a bucket that speaks S3, behind one small API.
+//! Object storage outside the cluster: one small API for a directory or an S3-compatible bucket.
 //!
 //! ```text
 //! let objects = Objects::open(&"s3://bucket/prefix?region=eu-central-1".parse()?, Credentials::from_environment)?;
-//! objects.create("2026/12/20/report", bytes).await?;      // durable; refuses a name that is taken
+//! objects.create("2026/12/20/report", bytes).await?;      // durable; fails if the name exists
 //! objects.read("2026/12/20/report").await?;
 //! ```
 //!
-//! Names are ours: parts of letters, digits, `.`, `-` and `_`, joined by `/`. Nothing that a person has typed is a name.
+//! An object name consists of components of letters, digits, `.`, `-` and `_`, joined by `/`. Hansard generates all
+//! names, and never uses user input in them.
 
 mod credentials;
 mod error;
@@ -32,35 +33,34 @@ pub use error::ObjectsError;
 use failures::FailureCounter;
 pub use location::Location;
 
-/// How long one call may take, its repetitions included, and each page of a listing.
+/// The timeout for one call including its retries, and for each page of a listing.
 const CALL: Duration = Duration::from_secs(180);
 
-/// How long an object may take to be written: on a slow line many share it. A connection that moves nothing ends far earlier.
+/// The timeout for writing one object. It is long because many writes may share a slow link. An idle connection times
+/// out much earlier.
 const WRITE: Duration = Duration::from_secs(3_600);
 
-/// Times that an object is written whose connection broke, or with which another writer was in the way.
+/// The maximum number of attempts to create an object, after broken connections or conflicts with another writer.
 const WRITES: usize = 4;
 
-/// Before it is written again.
+/// The delay between attempts to create an object.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// The name, size and time of writing of a stored object.
+/// The name, size and modification time of a stored object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObjectInfo {
-    /// Its name.
     pub name: String,
-    /// Its size.
     pub bytes: u64,
-    /// When it was written, seconds since 1970, by the store's clock.
+    /// When the object was written, in Unix seconds by the store's clock.
     pub written_s: i64,
 }
 
-/// How much there is.
+/// The storage used by a set of objects.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Size {
-    /// Bytes of all objects.
+    /// The total size of the objects.
     pub bytes: u64,
-    /// Bytes of those that were written since the time that was asked for.
+    /// The total size of the objects written since the requested time.
     pub recent_bytes: u64,
 }
 
@@ -74,11 +74,12 @@ pub struct Objects {
 }
 
 impl Objects {
-    /// Opens a place. `credentials` are asked for where it is a bucket, and never shown. A directory is made if its parent is there:
-    /// a disk that is not mounted is no place for a backup.
+    /// Opens a store. `credentials` is called only for a bucket, which is not contacted until the first call. A missing
+    /// directory is created only if its parent exists, so that a backup is not written to an unmounted disk's mount
+    /// point.
     ///
     /// # Errors
-    /// There are no credentials, or the directory can't be used. Whether a bucket answers is known with the first call.
+    /// Fails if there are no credentials, or the directory is unusable.
     pub fn open(
         location: &Location,
         credentials: impl FnOnce() -> Result<Credentials, ObjectsError>,
@@ -86,11 +87,11 @@ impl Objects {
         Self::open_with(location, credentials, false)
     }
 
-    /// The same, and of a directory's folders none is left empty by a deletion. Not for a place where folders are filled again: one may be
-    /// gone just before that.
+    /// Like [`Objects::open`], but deleting an object also removes the folders that become empty. Do not use this if
+    /// folders are reused, because one may be removed just before a concurrent write to it.
     ///
     /// # Errors
-    /// As [`Objects::open`].
+    /// See [`Objects::open`].
     pub fn open_tidy(
         location: &Location,
         credentials: impl FnOnce() -> Result<Credentials, ObjectsError>,
@@ -108,15 +109,15 @@ impl Objects {
         let (store, prefix): (Arc<dyn ObjectStore>, _) = match location {
             Location::Directory(path) => {
                 if !path.is_dir() {
-                    // For its owner alone, as nodes' data is.
+                    // Only the owner has access, as for a node's data directory.
                     match std::fs::DirBuilder::new().mode(0o700).create(path) {
-                        // Another process was faster.
+                        // Another process created the directory first.
                         Err(_) if path.is_dir() => {}
                         made => made.map_err(|error| bad(&error))?,
                     }
                 }
                 let store = LocalFileSystem::new_with_prefix(path).map_err(|error| bad(&error))?;
-                // What is written is durable when the call returns, as S3 promises it.
+                // With fsync, a write is durable when the call returns, as in S3.
                 (Arc::new(store.with_fsync(true).with_automatic_cleanup(is_tidy)), Path::default())
             }
             Location::Bucket { bucket, prefix, region, endpoint, checksums } => {
@@ -126,11 +127,11 @@ impl Objects {
                     .with_region(region)
                     .with_access_key_id(id)
                     .with_secret_access_key(secret)
-                    // Google's and others' S3 knows single deletions only.
+                    // Google Cloud Storage and some other S3-compatible stores do not support bulk deletion.
                     .with_disable_bulk_delete(true)
                     .with_http_connector(http::Connector::default());
                 if *checksums {
-                    // The store refuses what arrives damaged; buckets with object lock ask for it.
+                    // With a checksum, the store rejects corrupted uploads. Buckets with Object Lock require one.
                     builder = builder.with_checksum_algorithm(Checksum::SHA256);
                 }
                 if let Some(session) = session {
@@ -146,10 +147,10 @@ impl Objects {
         Ok(Self { store, prefix, shown, troubles: Arc::default() })
     }
 
-    /// Whether a place could be opened, without making or asking anything.
+    /// Checks that a store could be opened, without creating anything or contacting it.
     ///
     /// # Errors
-    /// There are no credentials for the bucket, or there is no such directory, nor one that it could be made in.
+    /// Fails if there are no credentials for a bucket, or if neither the directory nor its parent exists.
     pub fn check(
         location: &Location,
         credentials: impl FnOnce() -> Result<Credentials, ObjectsError>,
@@ -161,30 +162,31 @@ impl Objects {
         }
     }
 
-    /// How many calls have failed, or waited for long, since this place was opened.
+    /// Returns the number of calls that have failed or been slow since the store was opened.
     pub fn troubles(&self) -> u64 {
         self.troubles.count()
     }
 
-    /// Where it is, without secrets.
+    /// Returns the store's location, without credentials.
     pub fn location(&self) -> &str {
         &self.shown
     }
 
-    /// Writes an object that is not there yet. It is durable, and whole, when this returns.
+    /// Creates an object that does not exist yet. The object is complete and durable when this returns.
     ///
     /// # Errors
-    /// [`ObjectsError::Exists`], or the store failed: then it may be there or not.
+    /// Fails with [`ObjectsError::Exists`] if the name is taken. After any other failure, the object may or may not
+    /// exist.
     pub async fn create(&self, name: &str, bytes: Bytes) -> Result<(), ObjectsError> {
         let (mut tries, mut may_be_ours) = (0, false);
         loop {
             tries += 1;
             match self.put(name, bytes.clone(), PutMode::Create).await {
-                // One that says nothing is not asked again and again.
+                // A request that timed out is not retried.
                 Err(ObjectsError::Failed { silent: false, .. }) if tries < WRITES => may_be_ours = true,
                 Err(ObjectsError::Exists(taken)) => match self.read(name).await {
                     Ok(there) if may_be_ours && there == bytes => return Ok(()),
-                    // Another write was under way (409), and has come to nothing.
+                    // A concurrent write caused a conflict (409) and then failed, so retry.
                     Err(ObjectsError::Missing(_)) if tries < WRITES => {}
                     Ok(_) | Err(ObjectsError::Missing(_)) => return Err(ObjectsError::Exists(taken)),
                     Err(error) => return Err(error),
@@ -195,10 +197,10 @@ impl Objects {
         }
     }
 
-    /// Writes an object, in the place of the one that is there.
+    /// Writes an object, overwriting any existing one.
     ///
     /// # Errors
-    /// The store failed: then the object is the old one or the new one.
+    /// Fails if the store fails. The object then has either its old or its new content.
     pub async fn replace(&self, name: &str, bytes: Bytes) -> Result<(), ObjectsError> {
         self.put(name, bytes, PutMode::Overwrite).await
     }
@@ -209,11 +211,11 @@ impl Objects {
         self.within(WRITE, name, put).await.map(drop)
     }
 
-    /// Finds out whether the store keeps to `If-None-Match: *`, on which [`Objects::create`] relies: some replace the
-    /// object, and say nothing. `name` must be one that nobody else uses; nothing is left under it.
+    /// Checks that the store honours `If-None-Match: *`, on which [`Objects::create`] relies. Some stores silently
+    /// overwrite the object instead. `name` must be unique, and the test object is deleted afterwards.
     ///
     /// # Errors
-    /// It does not, or it failed.
+    /// Fails if the store ignores the condition, or if a request fails.
     pub async fn check_conditions(&self, name: &str) -> Result<(), ObjectsError> {
         self.create(name, Bytes::from_static(b"one")).await?;
         let again = self.create(name, Bytes::from_static(b"another")).await;
@@ -235,25 +237,26 @@ impl Objects {
     /// Reads a whole object.
     ///
     /// # Errors
-    /// [`ObjectsError::Missing`], or the store failed.
+    /// Fails with [`ObjectsError::Missing`] if the object does not exist, or if the store fails.
     pub async fn read(&self, name: &str) -> Result<Bytes, ObjectsError> {
         let path = self.path(name)?;
         self.within(CALL, name, async { self.store.get(&path).await?.bytes().await }).await
     }
 
-    /// Reads a part of an object.
+    /// Reads a byte range of an object.
     ///
     /// # Errors
-    /// [`ObjectsError::Missing`], the object is shorter, or the store failed.
+    /// Fails if the object is missing ([`ObjectsError::Missing`]) or too short, or if the store fails.
     pub async fn read_range(&self, name: &str, range: Range<u64>) -> Result<Bytes, ObjectsError> {
         let path = self.path(name)?;
         self.within(CALL, name, self.store.get_range(&path, range)).await
     }
 
-    /// All objects whose names begin with these parts, by name; "" is for all. Of many it takes minutes.
+    /// Lists the objects in the folder `under` recursively, sorted by name. An empty `under` means the whole store.
+    /// This takes minutes if there are many objects.
     ///
     /// # Errors
-    /// The store failed.
+    /// Fails if the store fails.
     pub async fn list(&self, under: &str) -> Result<Vec<ObjectInfo>, ObjectsError> {
         let (own, mut found): (&str, _) = (self.prefix.as_ref(), Vec::new());
         let take = |object: ObjectMeta| {
@@ -267,11 +270,11 @@ impl Objects {
         Ok(found)
     }
 
-    /// How much all objects have whose names begin with these parts, and those of them that were written since then, seconds since 1970; "" is
-    /// for all. Of many it takes minutes.
+    /// Returns the total size of the objects in the folder `under`, and of those written since `since_s` (Unix
+    /// seconds). An empty `under` means the whole store. This takes minutes if there are many objects.
     ///
     /// # Errors
-    /// The store failed.
+    /// Fails if the store fails.
     pub async fn size(&self, under: &str, since_s: i64) -> Result<Size, ObjectsError> {
         let mut size = Size::default();
         let take = |object: ObjectMeta| {
@@ -291,10 +294,11 @@ impl Objects {
         Ok(())
     }
 
-    /// The folders right below these parts, by name; "" is for all. It is quick, however much is in them.
+    /// Lists the direct subfolders of `under`, sorted by name. An empty `under` means the top level. This is fast
+    /// however many objects they hold.
     ///
     /// # Errors
-    /// The store failed.
+    /// Fails if the store fails.
     pub async fn folders(&self, under: &str) -> Result<Vec<String>, ObjectsError> {
         let path = self.under(under)?;
         let listed = self.within(CALL, under, self.store.list_with_delimiter(path.as_ref())).await?;
@@ -304,16 +308,16 @@ impl Objects {
         Ok(names)
     }
 
-    /// Where names begin so; none: everywhere.
+    /// Returns the full prefix for listing a folder, or `None` to list the whole store.
     fn under(&self, parts: &str) -> Result<Option<Path>, ObjectsError> {
         let path = if parts.is_empty() { self.prefix.clone() } else { self.path(parts)? };
         Ok(Some(path).filter(|path| !path.as_ref().is_empty()))
     }
 
-    /// Deletes an object; one that is not there is no error. A bucket that keeps versions keeps it.
+    /// Deletes an object. A missing object is not an error. A versioned bucket retains the old version.
     ///
     /// # Errors
-    /// The store failed, or keeps it by a lock.
+    /// Fails if the store fails, or if a lock protects the object.
     pub async fn delete(&self, name: &str) -> Result<(), ObjectsError> {
         let path = self.path(name)?;
         match self.within(CALL, name, self.store.delete(&path)).await {
@@ -375,7 +379,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_directory_keeps_objects_whole_and_replaces_none_by_chance() {
+    async fn directory_store_creates_reads_lists_and_deletes_objects() {
         let folder = tempfile::tempdir().unwrap();
         let place: Location = folder.path().join("objects").to_str().unwrap().parse().unwrap();
         let none = || panic!("a directory needs no credentials");
@@ -395,12 +399,12 @@ mod tests {
         assert_eq!(objects.size("", 0).await.unwrap(), Size { bytes, recent_bytes: bytes });
         assert_eq!(objects.size("a", i64::MAX).await.unwrap(), Size { bytes, recent_bytes: 0 });
         assert_eq!(objects.folders("").await.unwrap(), ["a"]);
-        assert!(objects.folders("a").await.unwrap().is_empty(), "these are objects");
+        assert!(objects.folders("a").await.unwrap().is_empty(), "objects are not listed as folders");
         objects.delete("a/one").await.unwrap();
         objects.delete("a/one").await.unwrap();
         assert!(matches!(objects.read("a/one").await, Err(ObjectsError::Missing(_))));
         objects.delete("a/two").await.unwrap();
-        assert_eq!(std::fs::read_dir(folder.path().join("objects")).unwrap().count(), 0, "the folder went with them");
+        assert_eq!(std::fs::read_dir(folder.path().join("objects")).unwrap().count(), 0, "the empty folder is removed");
         let shared = Objects::open(&place, none).unwrap();
         shared.create("b/one", Bytes::new()).await.unwrap();
         shared.delete("b/one").await.unwrap();
@@ -413,7 +417,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_long_listing_ends_and_a_store_that_falls_silent_is_told() {
+    async fn slow_listing_completes_and_stalled_listing_times_out() {
         let each_takes = |wait_list_per_entry| {
             let config = ThrottleConfig { wait_list_per_entry, ..ThrottleConfig::default() };
             let store = Arc::new(ThrottledStore::new(InMemory::new(), config));

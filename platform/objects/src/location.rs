@@ -9,22 +9,18 @@ use percent_encoding::percent_decode_str;
 
 use crate::error::ObjectsError;
 
-/// A directory, or a bucket that speaks S3.
+/// A directory or an S3-compatible bucket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Location {
-    /// A directory of this machine.
     Directory(PathBuf),
-    /// A bucket that speaks S3.
     Bucket {
-        /// Its name.
         bucket: String,
-        /// What all names begin with; may be empty.
+        /// The prefix of all object names. May be empty.
         prefix: String,
-        /// Its region.
         region: String,
-        /// Where it is served, if not by AWS: `https://host:port`.
+        /// The URL of a store other than AWS, such as `https://host:port`.
         endpoint: Option<String>,
-        /// Whether writes have the header `x-amz-checksum-sha256`, which some stores refuse.
+        /// Whether writes send the header `x-amz-checksum-sha256`, which some stores reject.
         checksums: bool,
     },
 }
@@ -105,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn places_are_read_and_mistakes_explained() {
+    fn locations_parse_and_errors_explain_the_mistake() {
         let read = |text: &str| text.parse::<Location>().map_err(|error| error.to_string());
         assert_eq!(read("file:///srv/a%20b"), Ok(Location::Directory("/srv/a b".into())));
         assert_eq!(read("./backup"), Ok(Location::Directory("./backup".into())));
