@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// Lets `per_second` things through on average, and up to `burst` at once.
+/// A token bucket that refills at `per_second` tokens per second, and holds up to `burst` tokens.
 #[derive(Debug)]
 pub struct Bucket {
     level: f64,
@@ -14,13 +14,14 @@ pub struct Bucket {
 }
 
 impl Bucket {
-    /// A full bucket.
+    /// Creates a full bucket.
     pub fn new(per_second: u32, burst: u32, now: Instant) -> Self {
         let burst = f64::from(burst.max(1));
         Self { level: burst, per_second: f64::from(per_second.max(1)), burst, at: now }
     }
 
-    /// Takes so many, or all there can be if that is less; an error says how long to wait for them.
+    /// Takes `cost` tokens, capped at the burst size. If too few are available, takes none and returns the time to wait
+    /// for them.
     pub fn take(&mut self, cost: u32, now: Instant) -> Result<(), Duration> {
         let cost = f64::from(cost).min(self.burst);
         let passed = now.saturating_duration_since(self.at).as_secs_f64();
@@ -33,7 +34,8 @@ impl Bucket {
         Ok(())
     }
 
-    /// Takes so many, be they there or not; says how long it is until they are, at most `longest`, beyond which nothing more is owed.
+    /// Takes `cost` tokens even if that leaves a debt, and returns the time until the debt is repaid. The debt is
+    /// capped at `max_wait`.
     pub fn owe(&mut self, cost: u32, longest: Duration, now: Instant) -> Duration {
         let passed = now.saturating_duration_since(self.at).as_secs_f64();
         let least = -longest.as_secs_f64() * self.per_second;
@@ -42,13 +44,13 @@ impl Bucket {
         Duration::from_secs_f64((-self.level).max(0.0) / self.per_second).min(longest)
     }
 
-    /// Whether nothing was taken, or so long ago that it does not count any more.
+    /// Returns whether the bucket has refilled completely.
     pub fn is_full(&self, now: Instant) -> bool {
         let passed = now.saturating_duration_since(self.at).as_secs_f64();
         self.level + passed * self.per_second >= self.burst
     }
 
-    /// Gives back what was taken for something that came to nothing.
+    /// Returns tokens that were taken for an operation that did not happen.
     pub fn give(&mut self, cost: u32) {
         self.level = (self.level + f64::from(cost)).min(self.burst);
     }
@@ -59,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_burst_passes_and_then_the_rate_holds() {
+    fn rate_limit_applies_after_burst() {
         let start = Instant::now();
         let mut bucket = Bucket::new(10, 3, start);
         for _ in 0..3 {
@@ -72,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_owed_is_paid_with_time_and_bounded() {
+    fn debt_is_capped_and_repaid_over_time() {
         let (start, longest) = (Instant::now(), Duration::from_secs(1));
         let mut bucket = Bucket::new(10, 2, start);
         assert_eq!([(); 3].map(|()| bucket.owe(1, longest, start).as_millis()), [0, 0, 100]);
@@ -81,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_given_back_can_be_taken_again() {
+    fn refunded_tokens_can_be_taken_again() {
         let start = Instant::now();
         let mut bucket = Bucket::new(1, 3, start);
         bucket.take(3, start).unwrap();
@@ -93,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_costs_more_takes_more_and_passes_a_small_bucket_when_it_is_full() {
+    fn cost_is_charged_in_full_up_to_burst_size() {
         let start = Instant::now();
         let mut bucket = Bucket::new(10, 12, start);
         bucket.take(10, start).unwrap();

@@ -1,23 +1,26 @@
-//! The machine's clocks as a seam. Only proposers stamp time; replicas never ask for it.
+//! An injectable interface to the machine's clocks. Only proposers stamp commands with the time; replicas never read it
+//! to apply them.
 //!
-//! Timers use a third clock, tokio's, which stops while the machine is suspended. It may decide when to check something
-//! again, but never how old something is that other processes rely on: use a [`Moment`] for that.
+//! Timers use tokio's own clock, which stops while the machine is suspended. Use it to schedule checks, but never to
+//! measure the age of something that other processes rely on: use a [`Moment`] for that.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use rustix::time::{ClockId, clock_gettime};
 
-/// The clocks of a machine.
+/// A machine's wall clock and uptime clock.
 pub trait Clock: Send + Sync + 'static {
-    /// Microseconds since the Unix epoch, UTC. May step backwards: whoever needs order must enforce it.
+    /// Returns the wall-clock time in Unix microseconds. It can step backwards, so callers must enforce any ordering
+    /// themselves.
     fn now_us(&self) -> i64;
 
-    /// Microseconds since the machine began, sleep included. Nobody can set it, and it never steps back.
+    /// Returns the microseconds since boot, including time spent suspended. This clock cannot be set, and never steps
+    /// backwards.
     fn uptime_us(&self) -> i64;
 }
 
-/// A moment, to tell later how long ago it was.
+/// A point in time on both clocks, for measuring elapsed time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Moment {
     now_us: i64,
@@ -25,20 +28,19 @@ pub struct Moment {
 }
 
 impl Moment {
-    /// This one.
     pub fn now(clock: &dyn Clock) -> Self {
         Self { now_us: clock.now_us(), uptime_us: clock.uptime_us() }
     }
 
-    /// How long ago it was, at most: by the uptime, or by the wall clock if that went further. While a hypervisor has the machine
-    /// paused, both stand still, and only the wall clock is set right afterwards. If it was set forward for another reason, the
-    /// moment seems older than it is.
+    /// Returns an upper bound on the elapsed time: the larger of the differences in uptime and in wall-clock time.
+    /// While a hypervisor pauses the machine, both clocks stop, and only the wall clock is corrected afterwards. If the
+    /// wall clock was set forward for another reason, the result is too large.
     pub fn elapsed(&self, clock: &dyn Clock) -> Duration {
         let since = clock.now_us().saturating_sub(self.now_us);
         self.uptime_elapsed(clock).max(Duration::from_micros(u64::try_from(since).unwrap_or(0)))
     }
 
-    /// How long ago it was, at least: nobody's setting of the clock has a part in it.
+    /// Returns a lower bound on the elapsed time, which changes to the wall clock do not affect.
     pub fn uptime_elapsed(&self, clock: &dyn Clock) -> Duration {
         Duration::from_micros(u64::try_from(clock.uptime_us().saturating_sub(self.uptime_us)).unwrap_or(0))
     }
@@ -62,7 +64,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// A clock that moves only when told to; for tests and simulations.
+/// A clock that is advanced manually, for tests and simulations.
 #[derive(Debug, Default)]
 pub struct ManualClock {
     now_us: AtomicI64,
@@ -70,17 +72,17 @@ pub struct ManualClock {
 }
 
 impl ManualClock {
-    /// Starts at `now_us` microseconds since the Unix epoch, on a machine that has just begun.
+    /// Creates a clock at `now_us` (Unix microseconds), with an uptime of zero.
     pub fn new(now_us: i64) -> Self {
         Self { now_us: AtomicI64::new(now_us), uptime_us: AtomicI64::new(0) }
     }
 
-    /// Sets the time of day, backwards too.
+    /// Sets the wall clock, possibly backwards. The uptime is unchanged.
     pub fn set(&self, now_us: i64) {
         self.now_us.store(now_us, Ordering::SeqCst);
     }
 
-    /// Time goes on by `by_us` microseconds.
+    /// Advances both clocks by `by_us` microseconds.
     pub fn advance(&self, by_us: i64) {
         self.now_us.fetch_add(by_us, Ordering::SeqCst);
         self.uptime_us.fetch_add(by_us, Ordering::SeqCst);
@@ -110,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn manual_clock_moves_only_when_told() {
+    fn setting_manual_clock_does_not_change_uptime() {
         let clock = ManualClock::new(10);
         clock.advance(5);
         assert_eq!(clock.now_us(), 15);
@@ -119,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn the_uptime_goes_on() {
+    fn system_uptime_increases() {
         let before = SystemClock.uptime_us();
         assert!(before > 0);
         while SystemClock.uptime_us() == before {}
@@ -127,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_moment_is_as_old_as_the_clock_says_that_went_further() {
+    fn elapsed_uses_the_clock_that_advanced_more() {
         let clock = ManualClock::new(1_000);
         let moment = Moment::now(&clock);
         clock.advance(20);

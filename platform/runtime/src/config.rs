@@ -1,8 +1,8 @@
-//! Configuration in three layers: a TOML file, over it the environment, over it the flags. Every key is known by name
-//! in all three; an unknown one is refused, because a misspelt setting is a setting that silently does not hold.
+//! Layered configuration: flags override the environment, which overrides a TOML file. Every key has a name in all
+//! three layers. Unknown keys are rejected, because a misspelt setting would otherwise be silently ignored.
 //!
-//! The key `tls_cert` is `tls_cert = "…"` in the file, `HANSARD_TLS_CERT` in the environment and `--tls-cert` among the
-//! flags. A [`Kind::Secret`] `x` can also be given as `x_file`, the path of a file that holds it.
+//! The key `tls_cert` is `tls_cert = "…"` in the file, `HANSARD_TLS_CERT` in the environment and `--tls-cert` as a
+//! flag. A [`Kind::Secret`] key `x` can also be given as `x_file`, the path of a file that holds the secret.
 
 use std::path::{Path, PathBuf};
 
@@ -12,28 +12,28 @@ use toml::{Table, Value};
 
 use crate::text;
 
-/// What every environment variable of ours begins with.
+/// The prefix of all of Hansard's environment variables.
 pub const ENV_PREFIX: &str = "HANSARD_";
 
-/// How a key's text in the environment is read.
+/// The type of a key, which determines how its environment variable is parsed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// As it is.
+    /// A string, used unchanged.
     Text,
-    /// A decimal number.
+    /// A decimal integer.
     Number,
     /// `true` or `false`.
     Flag,
-    /// Items between commas.
+    /// A comma-separated list of strings.
     List,
-    /// As it is; or, under the key's name with `_file` appended, the path of a file that holds it.
+    /// A string that can also be read from the file named by the key with `_file` appended.
     Secret,
-    /// Keys of its own, in the file alone.
+    /// A TOML table, which can be set only in the file.
     Table,
 }
 
 impl Kind {
-    /// Whether a value of the file is of this kind.
+    /// Returns whether a value from the file has this type.
     fn fits(self, value: &Value) -> bool {
         match self {
             Self::Text | Self::Secret => value.is_str(),
@@ -44,7 +44,7 @@ impl Kind {
         }
     }
 
-    /// How such a value is written in the file.
+    /// Describes how to write such a value in the file, for error messages.
     const fn written(self) -> &'static str {
         match self {
             Self::Text | Self::Secret => "a quoted string",
@@ -56,74 +56,61 @@ impl Kind {
     }
 }
 
-/// A key that a process knows.
+/// A configuration key that a process accepts.
 #[derive(Debug, Clone, Copy)]
 pub struct Key {
-    /// Its name in the file: lower case with underscores.
+    /// The name in the file, in snake case.
     pub name: &'static str,
-    /// How it is read from the environment.
     pub kind: Kind,
 }
 
 impl Key {
-    /// A key.
     pub const fn new(name: &'static str, kind: Kind) -> Self {
         Self { name, kind }
     }
 }
 
-/// Why the configuration is refused.
+/// An invalid configuration.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// The file is missing or unreadable.
     #[error("cannot read {path}: {reason}")]
     Read {
-        /// The file.
         path: PathBuf,
-        /// Why.
         reason: String,
     },
-    /// The file is not TOML.
     #[error("{path} is not a TOML file: {reason}")]
     Syntax {
-        /// The file.
         path: PathBuf,
-        /// Where and why.
+        /// The parser's message, including the position.
         reason: String,
     },
-    /// A key that nobody knows.
     #[error("unknown key {key:?} in {place}{}", hint(.near))]
     Unknown {
-        /// The key.
         key: String,
-        /// The file, or "the environment".
+        /// The file's path, or "the environment".
         place: String,
-        /// The known key that looks most like it.
+        /// The most similar known key, if there is a close match.
         near: Option<String>,
     },
-    /// A value that cannot be read.
+    /// An environment variable's value cannot be parsed.
     #[error("invalid value {value:?} for {key} in the environment: expected {wanted}")]
     Value {
-        /// The variable.
+        /// The name of the variable.
         key: String,
-        /// What it holds.
         value: String,
-        /// What it should hold.
         wanted: &'static str,
     },
-    /// A value of another kind than its key's.
+    /// A value in the file has the wrong type.
     #[error("{key} has the wrong type in {path} ({found}): expected {wanted}")]
     Kind {
-        /// The key.
         key: String,
-        /// The file.
         path: PathBuf,
-        /// What it is, as TOML calls it. Not the value: it may be a secret.
+        /// The name of the value's TOML type. The value itself is omitted, because it may be a secret.
         found: &'static str,
-        /// How to write it.
         wanted: &'static str,
     },
-    /// The layers together make no configuration.
+    /// The merged layers do not deserialise into the configuration type.
     #[error("the configuration is incomplete: {0}")]
     Invalid(String),
 }
@@ -132,12 +119,14 @@ fn hint(near: &Option<String>) -> String {
     near.as_ref().map(|near| format!("; did you mean {near:?}?")).unwrap_or_default()
 }
 
-/// Reads the layers. `environment` is usually [`std::env::vars`]; variables whose name after the prefix is among
-/// `foreign` (lower case) belong to other parts of the program and are passed over unless they are keys here, too, as are
-/// those that Kubernetes makes for a Service. `flags` serializes to a map of keys, without those that were not given.
+/// Loads and merges the three layers.
+///
+/// `environment` is usually [`std::env::vars`]. `foreign` lists the variables (in lowercase, without the prefix) that
+/// belong to other parts of the program. They are ignored unless they are also in `keys`, and so are the variables that
+/// Kubernetes creates for a Service. `flags` must serialise to a map of only the flags that were given.
 ///
 /// # Errors
-/// [`ConfigError`] names the key, the place and what to do.
+/// The [`ConfigError`] names the key, where it was set, and how to fix it.
 pub fn load<T: DeserializeOwned>(
     keys: &[Key],
     file: Option<&Path>,
@@ -156,7 +145,7 @@ pub fn load<T: DeserializeOwned>(
     merged.extend(flags);
     serde_path_to_error::deserialize(Value::Table(merged)).map_err(|error| {
         let (path, why) = (error.path().to_string(), error.inner().message());
-        // What is missing has no path.
+        // The error for a missing top-level field has the path ".".
         ConfigError::Invalid(if path == "." { why.to_owned() } else { format!("{path}: {why}") })
     })
 }
@@ -230,8 +219,8 @@ fn parse(kind: Kind, variable: &str, text: &str) -> Result<Value, ConfigError> {
     })
 }
 
-/// Kubernetes gives every pod variables such as `HANSARD_NODE_SERVICE_HOST` and `HANSARD_NODE_PORT_7000_TCP` for a
-/// Service named `hansard-node`.
+/// Returns whether `name` looks like a variable that Kubernetes sets in every pod, such as `HANSARD_NODE_SERVICE_HOST`
+/// or `HANSARD_NODE_PORT_7000_TCP` for a Service named `hansard-node`.
 fn is_service_link(name: &str) -> bool {
     name.ends_with("_service_host")
         || name.contains("_service_port")
@@ -239,7 +228,7 @@ fn is_service_link(name: &str) -> bool {
         || (name.contains("_port_") && (name.contains("_tcp") || name.contains("_udp")))
 }
 
-/// Levenshtein's distance.
+/// Returns the Levenshtein distance between two strings.
 fn distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();
@@ -296,7 +285,7 @@ mod tests {
         let path = directory.path().join("hansard.toml");
         fs::write(&path, file).unwrap();
         let env = env.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        // What other commands know as well counts where it is a key.
+        // `seeds` is both foreign and a key, so it must still be read.
         load(&KEYS, Some(&path), env, &["token", "seeds"], flags)
     }
 
@@ -321,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn what_kubernetes_adds_is_no_setting() {
+    fn kubernetes_service_variables_are_ignored() {
         let env = [
             ("HANSARD_NODE_SERVICE_HOST", "10.0.0.1"),
             ("HANSARD_NODE_SERVICE_PORT_RPC", "7000"),
@@ -346,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn bad_values_say_what_is_wanted() {
+    fn invalid_value_errors_name_the_expected_format() {
         let error = read("listen = 'x'", &[("HANSARD_SHARDS", "many")], &Flags::default()).unwrap_err().to_string();
         assert!(error.contains("HANSARD_SHARDS") && error.contains("a whole number"), "{error}");
         let error = read("", &[], &Flags::default()).unwrap_err().to_string();

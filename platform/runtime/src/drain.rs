@@ -3,27 +3,27 @@
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
-/// The end that starts the drain. Dropping it starts the drain too, so that no task outlives its owner unheard.
+/// Starts the drain. Dropping the trigger also starts it, so that no task keeps running after its owner is gone.
 #[derive(Debug)]
 pub struct DrainTrigger(watch::Sender<bool>);
 
-/// The end that hears of the drain; clone it into every task.
+/// Observes the start of the drain. Clone it into every task.
 #[derive(Debug, Clone)]
 pub struct Drain(watch::Receiver<bool>);
 
-/// A connected pair.
+/// Creates a trigger and a listener that is connected to it.
 pub fn drain() -> (DrainTrigger, Drain) {
     let (sender, receiver) = watch::channel(false);
     (DrainTrigger(sender), Drain(receiver))
 }
 
 impl DrainTrigger {
-    /// Starts the drain; later calls change nothing.
+    /// Starts the drain. Further calls have no effect.
     pub fn start(&self) {
         self.0.send_replace(true);
     }
 
-    /// Another listener.
+    /// Creates another listener.
     pub fn subscribe(&self) -> Drain {
         Drain(self.0.subscribe())
     }
@@ -36,27 +36,27 @@ impl Drop for DrainTrigger {
 }
 
 impl Drain {
-    /// Whether the drain has begun.
+    /// Returns whether the drain has started.
     pub fn started(&self) -> bool {
         *self.0.borrow()
     }
 
-    /// Returns once the drain has begun. Cancel safe.
+    /// Waits until the drain has started. Cancel safe.
     pub async fn wait(&mut self) {
-        // An error means that the trigger is gone, which is a drain as well.
+        // An error means that the trigger was dropped, which also starts the drain.
         let _ = self.0.wait_for(|started| *started).await;
     }
 
-    /// [`Drain::wait`] as a future that owns its listener, for `serve_with_shutdown` and the like.
+    /// Like [`Drain::wait`], but owns the listener, as `serve_with_shutdown` and similar functions require.
     pub async fn started_owned(mut self) {
         self.wait().await;
     }
 }
 
-/// Returns the name of the first SIGTERM, SIGINT or SIGHUP that this process gets.
+/// Waits for SIGTERM, SIGINT or SIGHUP, and returns the signal's name.
 ///
 /// # Errors
-/// When the operating system refuses a signal handler.
+/// Fails if a signal handler cannot be installed.
 pub async fn stop_signal() -> std::io::Result<&'static str> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn every_listener_hears_it_once_begun() {
+    async fn early_and_late_listeners_observe_the_drain() {
         let (trigger, mut early) = drain();
         assert!(!early.started());
         trigger.start();
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_lost_trigger_counts_as_a_drain() {
+    async fn dropping_the_trigger_starts_the_drain() {
         let (trigger, mut listener) = drain();
         drop(trigger);
         listener.wait().await;

@@ -1,4 +1,4 @@
-//! Randomness as a seam, so that a simulation's seed decides every id, salt and jitter.
+//! An injectable source of randomness, so that a simulation's seed determines every id, salt and jitter.
 
 use std::cell::RefCell;
 use std::sync::{Mutex, PoisonError};
@@ -11,28 +11,29 @@ pub trait Entropy: Send + Sync + 'static {
     /// Fills `bytes` with unpredictable (or, under a seed, reproducible) bytes.
     fn fill(&self, bytes: &mut [u8]);
 
-    /// A random number over the whole range.
+    /// Returns a uniformly random `u64`.
     fn next_u64(&self) -> u64 {
         let mut bytes = [0; 8];
         self.fill(&mut bytes);
         u64::from_be_bytes(bytes)
     }
 
-    /// 16 random bytes: an id.
+    /// Returns 16 random bytes for an id.
     fn id(&self) -> [u8; 16] {
         let mut bytes = [0; 16];
         self.fill(&mut bytes);
         bytes
     }
 
-    /// 32 random bytes: a salt.
+    /// Returns 32 random bytes for a salt.
     fn salt(&self) -> [u8; 32] {
         let mut bytes = [0; 32];
         self.fill(&mut bytes);
         bytes
     }
 
-    /// A number in `0..bound` (0 when `bound` is 0); for jitter, not for keys: the last values are a hair less likely.
+    /// Returns a number in `0..bound`, or 0 if `bound` is 0. It has a slight modulo bias, so use it for jitter, not for
+    /// keys.
     fn below(&self, bound: u64) -> u64 {
         if bound == 0 { 0 } else { self.next_u64() % bound }
     }
@@ -42,8 +43,7 @@ thread_local! {
     static GENERATOR: RefCell<StdRng> = RefCell::new(StdRng::from_os_rng());
 }
 
-/// A cryptographic generator per thread, seeded by the operating system: cheap enough for a salt per
-/// message.
+/// A per-thread cryptographic generator, seeded by the operating system. It is fast enough to salt every message.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct OsEntropy;
 
@@ -58,7 +58,6 @@ impl Entropy for OsEntropy {
 pub struct SeededEntropy(Mutex<StdRng>);
 
 impl SeededEntropy {
-    /// A generator of its own for `seed`.
     pub fn new(seed: u64) -> Self {
         Self(Mutex::new(StdRng::seed_from_u64(seed)))
     }
@@ -75,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_decides_every_byte() {
+    fn same_seed_gives_same_bytes() {
         let (a, b, c) = (SeededEntropy::new(7), SeededEntropy::new(7), SeededEntropy::new(8));
         let first = a.salt();
         assert_eq!(first, b.salt());
@@ -84,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn the_system_never_repeats_an_id() {
+    fn os_entropy_gives_distinct_ids() {
         assert_ne!(OsEntropy.id(), OsEntropy.id());
         let mut long = [0; 256];
         OsEntropy.fill(&mut long);
@@ -92,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn below_stays_below() {
+    fn below_returns_values_under_the_bound() {
         let entropy = SeededEntropy::new(1);
         assert!((0..1000).all(|_| entropy.below(10) < 10));
         assert_eq!(entropy.below(0), 0);

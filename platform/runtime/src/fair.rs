@@ -4,19 +4,20 @@
 use std::collections::{HashMap, VecDeque};
 use std::hash::Hash;
 
-/// A queue that serves its holders fairly, and keeps each holder's items in order. It is bounded by the items' weight,
+/// A queue that serves its holders round-robin, and keeps each holder's items in order. Its capacity is a total weight,
 /// in any unit.
 #[derive(Debug)]
 pub struct FairQueue<K, T> {
     most: usize,
-    /// What is taken together needs no turns: up to this weight all wait in one line, which costs the least.
+    /// The weight that the consumer takes in one batch. Up to this weight, fairness does not matter, so items wait in
+    /// the cheaper `shared` queue.
     together: usize,
     first: Line<T>,
-    /// What came while the first line was long, by holder.
+    /// The items that arrived after `shared` had filled up, by holder.
     lines: HashMap<K, Line<T>>,
-    /// Who has a line, next one first.
+    /// The holders that have a lane, in the order in which they are served.
     turns: VecDeque<K>,
-    /// Of all lines but the first.
+    /// The total weight in `lanes`, which excludes `shared`.
     weight: usize,
     len: usize,
 }
@@ -45,7 +46,7 @@ impl<T> Line<T> {
         Some((weight, item))
     }
 
-    /// Takes back what came last.
+    /// Removes the newest item.
     fn unpush(&mut self) -> Option<(usize, T)> {
         let (weight, item) = self.items.pop_back()?;
         self.weight -= weight;
@@ -54,14 +55,14 @@ impl<T> Line<T> {
 }
 
 impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
-    /// Has room for items of `most` in all, of which so much leaves `together`.
+    /// Creates a queue for a total weight of `capacity`. The consumer takes `batch_weight` at a time.
     pub fn new(most: usize, together: usize) -> Self {
         let (lines, turns) = (HashMap::new(), VecDeque::new());
         Self { most, together: together.min(most / 2), first: Line::default(), lines, turns, weight: 0, len: 0 }
     }
 
-    /// Adds a holder's item. What there is no room for is returned: the newest of whoever has more than their part,
-    /// which may be this one.
+    /// Adds an item, and returns the items that were evicted to make room. These are the newest items of holders that
+    /// exceed their fair share, and may include the new item.
     #[must_use = "the dropped item's sender must be notified"]
     pub fn push(&mut self, holder: K, weight: usize, item: T) -> Vec<T> {
         self.len += 1;
@@ -82,7 +83,7 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
         out
     }
 
-    /// The next item: the first line's, then each holder's in turn.
+    /// Removes the next item: from the shared queue first, and then from each holder in turn.
     pub fn pop(&mut self) -> Option<T> {
         if let Some((_, item)) = self.first.pop() {
             self.len -= 1;
@@ -101,27 +102,27 @@ impl<K: Clone + Eq + Hash, T> FairQueue<K, T> {
         Some(item)
     }
 
-    /// The weight of the next item.
+    /// Returns the weight of the item that [`Self::pop`] would return.
     pub fn next_weight(&self) -> Option<usize> {
         let next = self.first.items.front().or_else(|| self.lines.get(self.turns.front()?)?.items.front());
         next.map(|(weight, _)| *weight)
     }
 
-    /// How many items wait.
+    /// Returns the number of queued items.
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// Whether none does.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// Takes out the newest item of a holder who has more than an equal part of the room; of this one, if so.
+    /// Evicts the newest item of a holder that has more than an equal share of the capacity. The holder `newest` is
+    /// preferred, if it qualifies.
     fn give_way(&mut self, newest: &K) -> Option<T> {
         let part = (self.most - self.first.weight) / self.turns.len().max(1);
         let has_more = |holder: &&K| self.lines.get(*holder).is_some_and(|line| line.weight > part);
-        // All of them together have more than there is room for, so one of them has.
+        // The total exceeds the capacity, so at least one holder exceeds its share.
         let holder = Some(newest).filter(has_more).or_else(|| self.turns.iter().find(has_more))?.clone();
         let line = self.lines.get_mut(&holder)?;
         let (weight, item) = line.unpush()?;
@@ -144,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn what_leaves_together_keeps_its_order() {
+    fn items_within_one_batch_keep_arrival_order() {
         let mut queue = FairQueue::new(100, 4);
         for (n, holder) in ["a", "a", "b", "a"].into_iter().enumerate() {
             assert!(queue.push(holder, 1, n as u32).is_empty());
@@ -155,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn beyond_that_each_has_a_turn_and_keeps_the_own_order() {
+    fn holders_take_turns_after_first_batch() {
         let mut queue = FairQueue::new(100, 2);
         for n in 0..6 {
             assert!(queue.push("a", 1, n).is_empty());
@@ -164,23 +165,23 @@ mod tests {
             queue.push("b", 1, 10).is_empty() && queue.push("c", 1, 20).is_empty() && queue.push("b", 1, 11).is_empty()
         );
         assert_eq!(drain(&mut queue), [0, 1, 2, 10, 20, 3, 11, 4, 5]);
-        assert!(queue.push("a", 1, 7).is_empty(), "and again as at first");
+        assert!(queue.push("a", 1, 7).is_empty(), "the shared queue is used again");
         assert_eq!(queue.first.items.len(), 1);
     }
 
-    // Promise clients-are-isolated: Whoever sends all that is permitted keeps nobody from speaking: people take turns,
-    // and nobody is refused while there is room.
+    // Promise clients-are-isolated: A user who sends at the maximum rate does not block others. Users take turns, and
+    // no item is refused while there is room.
     #[test]
-    fn nobody_gives_way_while_there_is_room_and_then_whoever_has_most() {
+    fn full_queue_evicts_from_holder_over_its_share() {
         let mut queue = FairQueue::new(10, 2);
         for n in 0..10 {
             assert!(queue.push("a", 1, n).is_empty());
         }
         assert_eq!(queue.push("a", 1, 10), [10], "no other holder is over its share");
-        assert_eq!(queue.push("b", 1, 100), [9], "the newest, so that the order stays");
+        assert_eq!(queue.push("b", 1, 100), [9], "the newest item is evicted");
         assert_eq!(queue.push("b", 3, 101), [8, 7, 6]);
-        assert_eq!(queue.push("b", 1, 102), [102], "now both have their part");
-        assert_eq!(queue.push("c", 20, 200), [200], "it would not fit into an empty one");
+        assert_eq!(queue.push("b", 1, 102), [102], "both holders are at their share");
+        assert_eq!(queue.push("c", 20, 200), [200], "the item exceeds the capacity");
         assert_eq!(drain(&mut queue), [0, 1, 2, 100, 3, 101, 4, 5]);
         assert_eq!((queue.weight, queue.first.weight, queue.lines.len()), (0, 0, 0));
     }

@@ -7,17 +7,17 @@ use toml::Table;
 use crate::config::{ConfigError, Key, merge_environment, merge_file};
 use crate::telemetry::propagation;
 
-/// The keys that a configuration file sets.
+/// Parses a configuration file, and returns the keys that it sets.
 ///
 /// # Errors
-/// The reader's, here and below.
+/// Fails if the file is invalid.
 pub fn config_file(keys: &[Key], text: &str) -> Result<Vec<String>, ConfigError> {
     let mut merged = Table::new();
     merge_file(&mut merged, keys, Path::new("hansard.toml"), text)?;
     Ok(merged.keys().cloned().collect())
 }
 
-/// The keys that variables of the environment set.
+/// Parses environment variables, and returns the keys that they set.
 pub fn config_environment(
     keys: &[Key],
     variables: impl Iterator<Item = (String, String)>,
@@ -27,7 +27,7 @@ pub fn config_environment(
     Ok(merged.keys().cloned().collect())
 }
 
-/// A `traceparent` as it is handed on; none if it cannot be read.
+/// Parses and re-encodes a `traceparent` header. Returns `None` if it is invalid.
 pub fn traceparent(text: &str) -> Option<String> {
     propagation::parse(text).map(|context| propagation::write(&context))
 }
