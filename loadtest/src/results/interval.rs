@@ -1,4 +1,4 @@
-//! What a worker hands over each second.
+//! The measurements that a worker reports each second.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -6,43 +6,43 @@ use serde::{Deserialize, Serialize};
 
 use super::{histogram::Histogram, units};
 
-/// Reasons that are kept apart for one operation; further ones count as [`OTHER_REASONS`].
+/// The maximum number of distinct reasons per operation. Further reasons are counted as [`OTHER_REASONS`].
 const MOST_REASONS: usize = 16;
 const OTHER_REASONS: &str = "other reasons";
-/// Examples that are kept of each kind of violation.
+/// The maximum number of examples kept per kind of violation.
 const MOST_EXAMPLES: usize = 5;
-/// Characters that are kept of a reason or an example.
+/// Reasons and examples are truncated to this many characters.
 const MOST_CHARS: usize = 240;
 
-/// What simulated people do, and wait for.
+/// A timed operation of a simulated user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Operation {
-    /// A new session, until its welcome.
+    /// Opening a new session, until its welcome frame.
     Connect,
-    /// A session that comes back, until its welcome.
+    /// Reconnecting a session, until its welcome frame.
     Resume,
-    /// Joining a room, or beginning to follow it.
+    /// Joining a room, or starting to follow it.
     Join,
-    /// A message, until its ack.
+    /// Sending a message, until its ack.
     Send,
-    /// From when a message was to be sent until one reader has it.
+    /// From a message's scheduled send time until one reader receives it.
     Delivery,
-    /// From a message's commit until one reader has it.
+    /// From a message's commit until one reader receives it.
     Fanout,
     /// From a reader's return until they have a message that was sent during their absence.
     CatchUp,
-    /// A page of history.
+    /// Reading a page of history.
     History,
     /// Marking a room as read.
     ReadMark,
-    /// A search.
+    /// Searching for messages.
     Search,
-    /// A file, up.
+    /// Uploading a file.
     Upload,
-    /// A file, down.
+    /// Downloading a file.
     Download,
-    /// A new page, until all its lists are loaded.
+    /// Loading the web client, until all its lists are loaded.
     SignIn,
     /// A reconnect or a poll, until the lists are current.
     Resync,
@@ -83,7 +83,7 @@ impl Operation {
         matches!(self, Self::Delivery | Self::Fanout | Self::CatchUp)
     }
 
-    /// As thresholds, JSON and Prometheus name it.
+    /// Returns the name used in thresholds, JSON and Prometheus.
     pub fn name(self) -> &'static str {
         match self {
             Self::Connect => "connect",
@@ -108,27 +108,27 @@ impl Operation {
     }
 }
 
-/// A broken promise. One of any kind, in any phase, fails the run.
+/// A violated correctness guarantee. A single violation in any phase fails the run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Violation {
-    /// An acked message never reached a session that had to see it.
+    /// An acked message never reached a session that should have received it.
     Lost,
-    /// A session got a message twice.
+    /// A session received a message twice.
     Doubled,
-    /// A session got a message after a later one of its room.
+    /// A session received a message after a later message of the same room.
     Reordered,
     /// A room's sequence skipped a number.
     #[serde(rename = "holes")]
     Hole,
-    /// Somebody got a message that they may not see.
+    /// A user received a message that they may not see.
     Forbidden,
 }
 
 impl Violation {
     pub(super) const ALL: [Self; 5] = [Self::Lost, Self::Doubled, Self::Reordered, Self::Hole, Self::Forbidden];
 
-    /// As JSON and Prometheus name it.
+    /// Returns the name used in JSON and Prometheus.
     pub fn name(self) -> &'static str {
         match self {
             Self::Lost => "lost",
@@ -140,23 +140,22 @@ impl Violation {
     }
 }
 
-/// Sessions that are open.
+/// Counts of open sessions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sessions {
-    /// Those that share a trunk.
+    /// Sessions that share a trunk.
     pub on_trunks: u64,
-    /// Those with a socket of their own.
+    /// Sessions that have their own socket.
     pub on_sockets: u64,
 }
 
 impl Sessions {
-    /// Of both kinds.
     pub fn total(self) -> u64 {
         self.on_trunks + self.on_sockets
     }
 }
 
-/// Always both figures: a session on a trunk spares the servers a socket, so their sum alone would boast.
+/// Always shows both counts. A session on a trunk costs the servers no socket, so the sum would overstate the result.
 impl fmt::Display for Sessions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} on trunks, {} on sockets", units::count(self.on_trunks), units::count(self.on_sockets))
@@ -172,7 +171,7 @@ impl std::iter::Sum for Sessions {
     }
 }
 
-/// Counts by reason, of a bounded number of reasons.
+/// Counts by reason, for a bounded number of distinct reasons.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Reasons(pub(super) BTreeMap<String, u64>);
 
@@ -204,13 +203,13 @@ fn shortened(text: &str) -> &str {
     text.char_indices().nth(MOST_CHARS).map_or(text, |(end, _)| &text[..end])
 }
 
-/// What became of one kind of operation.
+/// The outcomes of one kind of operation.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Outcomes {
-    /// Of successful and unfinished operations, from their scheduled start.
+    /// The times of successful and unfinished operations, measured from their scheduled start.
     pub(super) latency: Histogram,
-    /// From when they did begin.
+    /// The times of successful operations, measured from their actual start.
     pub(super) service: Histogram,
     /// How many values in `latency` are waits that did not end in success.
     pub(super) unfinished: u64,
@@ -267,7 +266,7 @@ impl Operations {
         (sum(|outcomes| &outcomes.refusals), sum(|outcomes| &outcomes.errors))
     }
 
-    /// How many succeeded.
+    /// Returns the number of successes.
     pub(super) fn count(&self, operation: Operation) -> u64 {
         self.0.get(&operation).map_or(0, Outcomes::successes)
     }
@@ -305,7 +304,7 @@ impl Correctness {
     }
 }
 
-/// What one worker measured since its last interval.
+/// The measurements of one worker since its previous interval.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Interval {
     pub(super) elapsed_us: u64,
@@ -313,19 +312,19 @@ pub struct Interval {
     pub(super) correctness: Correctness,
     #[serde(default)]
     pub(super) untimed: UntimedDeliveries,
-    /// At the end.
+    /// The open sessions at the end of the interval.
     pub(super) sessions: Sessions,
-    /// How many cores the worker can keep busy.
+    /// The number of cores that the worker can keep busy.
     pub(super) threads: u32,
     pub(super) cpu_us: u64,
     pub(super) rss_bytes: u64,
-    /// How late the worker began what was due.
+    /// The worker's delays in starting scheduled actions.
     pub(super) lag: Histogram,
 }
 
 impl Interval {
-    /// Adds what another thread of the same process measured in the same time. CPU and memory are the whole
-    /// process's in both, so they count once.
+    /// Merges the concurrent interval of another thread of the same process. Both report the CPU time and memory of the
+    /// whole process, so these are counted only once.
     pub fn merge(&mut self, other: &Self) {
         self.elapsed_us = self.elapsed_us.max(other.elapsed_us);
         self.operations.merge(&other.operations);

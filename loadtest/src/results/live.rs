@@ -1,4 +1,4 @@
-//! What is shown while a run lasts: a view that is redrawn in place on a terminal, a line a second elsewhere.
+//! The live view of a run. On a terminal it is redrawn in place; otherwise it prints one line per second.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -13,9 +13,9 @@ use super::{
     units::{self, printable},
 };
 
-/// Seconds that the small plot of each operation shows.
+/// The number of seconds that each operation's sparkline shows.
 const TREND_SECONDS: usize = 24;
-/// Characters of the bar that shows how far the run is.
+/// The width of the progress bar in characters.
 const BAR: usize = 20;
 const BOLD: u8 = 1;
 const DIM: u8 = 2;
@@ -24,7 +24,7 @@ const GREEN: u8 = 32;
 const YELLOW: u8 = 33;
 const CYAN: u8 = 36;
 
-/// What stderr can show.
+/// The capabilities of stderr.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Screen {
     Lines,
@@ -44,14 +44,14 @@ impl Screen {
     }
 }
 
-/// Remembers what is on the screen.
+/// The state of the live view on the screen.
 pub(super) struct LiveView {
     screen: Screen,
-    /// Lines of the last view, which the next one covers.
+    /// The number of lines in the last view, which the next view overwrites.
     height: usize,
-    /// How many marks, warnings and failures are printed.
+    /// The numbers of marks, warnings and failures printed so far.
     printed: [usize; 3],
-    /// The latest p99 of each operation, milliseconds.
+    /// The recent p99 values of each operation, in milliseconds.
     trends: BTreeMap<Operation, VecDeque<Option<f64>>>,
 }
 
@@ -60,7 +60,7 @@ impl LiveView {
         Self { screen, height: 0, printed: [0; 3], trends: BTreeMap::new() }
     }
 
-    /// What to write for this second.
+    /// Returns the text to write for this second.
     pub(super) fn next(&mut self, run: &Collector, at: f64, planned_end: Option<f64>) -> String {
         let (mut text, point) = (self.clear(run), run.latest(at));
         if self.screen == Screen::Lines {
@@ -68,13 +68,13 @@ impl LiveView {
         }
         let view = self.view(run, &point, planned_end);
         self.height = view.len();
-        // On a narrow terminal, lines are cut rather than wrapped, or the next view would not cover this one.
+        // Disable line wrapping, because the next view would not overwrite wrapped lines on a narrow terminal.
         text += "\x1b[?7l";
         view.iter().for_each(|line| text += &format!("{line}\n"));
         text + "\x1b[?7h"
     }
 
-    /// Takes the view away, and prints in its place what happened since the last one, which stays.
+    /// Returns text that erases the view, and prints the new marks, warnings and failures permanently in its place.
     pub(super) fn clear(&mut self, run: &Collector) -> String {
         let mut text = match std::mem::take(&mut self.height) {
             0 => String::new(),

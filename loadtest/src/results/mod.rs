@@ -1,8 +1,8 @@
-//! All that a run of `hansard load users` measures and shows.
+//! Measurement and reporting for `hansard load users`.
 //!
-//! A worker notes what happens in a [`Recorder`], and hands over an [`Interval`] each second. The controller gives
-//! those to its [`Monitor`], with phases and marks. The monitor samples the servers, draws the live view and serves
-//! Prometheus by itself, and ends with [`Results`]: the verdict, a summary, JSON, and a page of HTML.
+//! A worker records events in a [`Recorder`], and reports an [`Interval`] each second. The controller passes the
+//! intervals, phases and marks to its [`Monitor`]. The monitor also samples the servers, draws the live view and serves
+//! Prometheus metrics. It finally produces the [`Results`]: the verdict, a summary, JSON and an HTML page.
 
 mod collector;
 mod figures;

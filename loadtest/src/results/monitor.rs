@@ -1,4 +1,4 @@
-//! The controller's side of a run, with the clock and all that reads and writes.
+//! The controller's side of measurement. It owns the clock and does all the IO.
 
 use std::{
     fs,
@@ -25,22 +25,22 @@ use super::{
     units,
 };
 
-/// What a monitor is to know from the start.
+/// The configuration of a [`Monitor`].
 #[derive(Clone, Debug, Default)]
 pub struct Setup {
-    /// What is run.
+    /// The description of the run.
     pub about: About,
-    /// What has to hold.
+    /// The thresholds that the run must meet.
     pub thresholds: Vec<Threshold>,
     /// The servers to measure, if any are known.
     pub servers: Vec<Server>,
-    /// Where to serve `/metrics` while the run lasts.
+    /// The address on which to serve `/metrics` during the run.
     pub prometheus: Option<SocketAddr>,
-    /// Print nothing while the run lasts.
+    /// Disables the live view.
     pub quiet: bool,
 }
 
-/// Collects a run and shows it while it lasts. It has stderr to itself: what is to be said goes through it.
+/// Collects a run's measurements and shows them live. It owns stderr, so all messages must go through it.
 pub struct Monitor {
     shared: Arc<Shared>,
     started: SystemTime,
@@ -48,7 +48,7 @@ pub struct Monitor {
     display: Option<DisplayThread>,
 }
 
-/// Draws the live view until it is dropped. It is a thread, so that a terminal that stalls holds up no load.
+/// Draws the live view until dropped. It runs on its own thread, so that a stalled terminal does not block the load.
 struct DisplayThread {
     stop: mpsc::Sender<()>,
     thread: Option<thread::JoinHandle<()>>,
@@ -59,7 +59,7 @@ impl DisplayThread {
         let (stop, stopped) = mpsc::channel();
         let thread = thread::spawn(move || {
             let mut view = LiveView::new(Screen::of_stderr());
-            // A reader that has enough changes nothing of the run.
+            // Ignore write errors: a closed pipe must not affect the run.
             let show = |text: String| drop(io::stderr().write_all(text.as_bytes()));
             while stopped.recv_timeout(Duration::from_secs_f64(1.0 - shared.now().fract())).is_err() {
                 let state = shared.state();
@@ -89,7 +89,7 @@ struct Shared {
 struct State {
     collector: Collector,
     servers: Vec<Server>,
-    /// When the run is expected to end, seconds since its start.
+    /// The expected end of the run, in seconds since its start.
     planned_end: Option<f64>,
 }
 
@@ -110,8 +110,8 @@ impl Shared {
 }
 
 impl Monitor {
-    /// The run begins now, in a phase `set-up` that does not count. No session should be open yet: what the routers
-    /// hold now is taken as their memory without any.
+    /// Starts the run in an unmeasured phase named `set-up`. Call this before opening any session, because the routers'
+    /// current memory is used as the baseline.
     pub async fn start(setup: Setup) -> Result<Self> {
         let collector = Collector::new(setup.about, setup.thresholds);
         let state = State { collector, servers: setup.servers, planned_end: None };
@@ -139,7 +139,7 @@ impl Monitor {
         Ok(monitor)
     }
 
-    /// A phase begins. Totals and thresholds are of the phases that count; violations count in all.
+    /// Begins a phase. Totals and thresholds cover only phases with `counts` set, but violations count in all phases.
     pub fn phase(&self, name: &str, counts: bool) {
         self.shared.state().collector.begin_phase(self.shared.now(), name, counts);
     }
@@ -157,42 +157,42 @@ impl Monitor {
         }
     }
 
-    /// The run is expected to last so much longer, which the live view shows.
+    /// Sets the expected remaining time, which the live view shows.
     pub fn expect_end_in(&self, remaining: Duration) {
         self.shared.state().planned_end = Some(self.shared.now() + remaining.as_secs_f64());
     }
 
-    /// A worker's interval has arrived. A worker's name is its own, and stays.
+    /// Adds a worker's interval. Each worker must have a unique, stable name.
     pub fn add(&self, worker: &str, interval: Interval) {
         self.shared.state().collector.add(self.shared.now(), worker, interval);
     }
 
-    /// The present phase had load for so long, by which its rates are reckoned. The rest of it is waiting.
+    /// Sets how long the current phase generated load. Its rates are computed over this time, excluding the final wait.
     pub fn was_active_for(&self, time: Duration) {
         self.shared.state().collector.was_active_for(time.as_secs_f64());
     }
 
-    /// Something is done to the cluster now.
+    /// Marks an event on the timeline at the current time.
     pub fn mark(&self, kind: MarkKind, text: impl Into<String>) {
         self.shared.state().collector.mark(self.shared.now(), kind, text.into());
     }
 
-    /// Something makes the figures worth less.
+    /// Adds a warning that the figures may be unreliable.
     pub fn warn(&self, warning: impl Into<String>) {
         self.shared.state().collector.warn(warning.into());
     }
 
-    /// Something fails the run, such as a worker that was lost.
+    /// Fails the run, for example because a worker was lost.
     pub fn fail(&self, failure: impl Into<String>) {
         self.shared.state().collector.fail(failure.into());
     }
 
-    /// The servers are others now, as after a restart.
+    /// Replaces the list of servers, for example after a restart.
     pub fn set_servers(&self, servers: Vec<Server>) {
         self.shared.state().servers = servers;
     }
 
-    /// Ends the run, after the workers' last intervals.
+    /// Ends the run. Call this after adding the workers' last intervals.
     pub async fn finish(mut self) -> Results {
         self.tasks.shutdown().await;
         drop(self.display.take());
@@ -207,7 +207,7 @@ fn each_second(first: Instant) -> tokio::time::Interval {
     seconds
 }
 
-/// This machine in a line. Its name is left out, as reports are passed around.
+/// Describes this machine in one line. Omits the host name, because reports get shared.
 fn machine() -> String {
     let field = |file: &str, key: &str| {
         let text = fs::read_to_string(file).ok()?;

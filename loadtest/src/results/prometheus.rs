@@ -1,4 +1,4 @@
-//! The figures of a running test for Prometheus, so that they can stand beside the servers' own.
+//! Exports a running test's figures to Prometheus, so that they can be compared with the servers' metrics.
 
 use std::{fmt, io, time::Duration};
 
@@ -11,14 +11,14 @@ use tokio::{
 
 use super::{collector::Collector, histogram::Histogram, interval::Violation};
 
-/// The upper bounds of the buckets, milliseconds.
+/// The upper bounds of the histogram buckets, in milliseconds.
 const BUCKETS_MS: [u64; 15] = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000];
-/// Scrapes that are answered at once, how long each may take, and the bytes that are read of its request.
+/// The maximum number of concurrent scrapes.
 const MOST_SCRAPES: usize = 16;
 const PATIENCE: Duration = Duration::from_secs(5);
 const MOST_REQUEST_BYTES: u64 = 16 << 10;
 
-/// Answers `GET /metrics` until it is dropped.
+/// Serves `GET /metrics` until the future is dropped.
 pub(super) async fn serve(listener: TcpListener, page: impl Fn() -> String + Clone + Send + 'static) {
     let mut scrapes = JoinSet::new();
     loop {
@@ -27,7 +27,7 @@ pub(super) async fn serve(listener: TcpListener, page: impl Fn() -> String + Clo
         }
         match listener.accept().await {
             Ok((stream, _)) => drop(scrapes.spawn(timeout(PATIENCE, answer(stream, page.clone())))),
-            // The load may have taken all descriptors for a while.
+            // The load may have temporarily used up all file descriptors.
             Err(_) => sleep(Duration::from_millis(100)).await,
         }
     }
@@ -36,7 +36,7 @@ pub(super) async fn serve(listener: TcpListener, page: impl Fn() -> String + Clo
 async fn answer(mut stream: TcpStream, page: impl Fn() -> String) -> io::Result<()> {
     let mut lines = BufReader::new((&mut stream).take(MOST_REQUEST_BYTES)).lines();
     let request = lines.next_line().await?.unwrap_or_default();
-    // Closing a socket with headers unread would reset it, and lose the answer.
+    // Read all headers: closing a socket with unread data would reset it and lose the response.
     while lines.next_line().await?.is_some_and(|header| !header.is_empty()) {}
     let (status, body) = match request.split([' ', '?']).take(2).eq(["GET", "/metrics"]) {
         true => ("200 OK", page()),
@@ -47,7 +47,7 @@ async fn answer(mut stream: TcpStream, page: impl Fn() -> String) -> io::Result<
     stream.write_all(response.as_bytes()).await
 }
 
-/// The text that is scraped. Counters are of all phases.
+/// Formats the metrics page. Counters cover all phases.
 pub(super) struct Exposition<'a>(pub(super) &'a Collector);
 
 impl fmt::Display for Exposition<'_> {

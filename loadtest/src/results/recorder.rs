@@ -1,4 +1,4 @@
-//! Where a worker notes what happens.
+//! Records a worker's measurements.
 
 use std::{
     iter, mem,
@@ -14,12 +14,12 @@ use crate::process;
 /// Shorter waits without a result are not timed, because quick failures would improve the percentiles.
 const MIN_UNFINISHED_WAIT: Duration = Duration::from_millis(100);
 
-/// The notes of one thread of a worker. Noting a success takes no lock, no clock and no allocation.
+/// The measurements of one worker thread. Recording a success needs no lock, clock read or allocation.
 pub struct Recorder {
     /// Latency and service time, in the order of [`Operation::ALL`].
     times: [(Recording, Recording); Operation::ALL.len()],
     lag: Recording,
-    /// All but the times.
+    /// The current interval, except for its histograms.
     open: Interval,
     since: Instant,
     cpu_us_before: u64,
@@ -32,7 +32,7 @@ impl Default for Recorder {
 }
 
 impl Recorder {
-    /// The first interval begins now.
+    /// Creates a recorder whose first interval begins now.
     pub fn new() -> Self {
         Self {
             times: Default::default(),
@@ -43,15 +43,18 @@ impl Recorder {
         }
     }
 
-    /// An operation succeeded, `latency` after it was to begin and `service` after it did begin. A delivery is noted
-    /// as [`Operation::Delivery`], and as [`Operation::Fanout`] with the time since its commit for both.
+    /// Records a success, `latency` after its scheduled start and `service` after its actual start.
+    ///
+    /// A delivery is recorded twice: as [`Operation::Delivery`], and as [`Operation::Fanout`] with both times measured
+    /// from the commit.
     pub fn record(&mut self, operation: Operation, latency: Duration, service: Duration) {
         let times = &mut self.times[operation as usize];
         times.0.record(latency);
         times.1.record(service);
     }
 
-    /// An operation failed or was abandoned after `wait`. That counts towards its latency, but not as a success.
+    /// Records an operation that failed or was abandoned after `wait`. The wait counts as latency, but not as a
+    /// success.
     pub fn unfinished(&mut self, operation: Operation, wait: Duration) {
         if wait >= MIN_UNFINISHED_WAIT {
             self.times[operation as usize].0.record(wait);
@@ -59,12 +62,12 @@ impl Recorder {
         }
     }
 
-    /// A message reached a reader who never waited for it.
+    /// Records that a message reached a reader who never waited for it.
     pub fn delivery_to_absent_reader(&mut self) {
         self.open.untimed.reader_absent += 1;
     }
 
-    /// Messages never reached a reader, who waited at least `wait` for each.
+    /// Records messages that never reached a reader, who waited at least `wait` for each.
     pub fn missing_deliveries(&mut self, count: u64, wait: Duration) {
         if wait >= MIN_UNFINISHED_WAIT {
             (0..count).for_each(|_| self.unfinished(Operation::Delivery, wait));
@@ -73,29 +76,30 @@ impl Recorder {
         }
     }
 
-    /// The servers said no, as they may. The reason is best a short code: only a few different ones are kept.
+    /// Records a legitimate refusal by the servers. Use a short code as the reason, because only a few distinct reasons
+    /// are kept.
     pub fn refusal(&mut self, operation: Operation, reason: &str) {
         self.open.operations.0.entry(operation).or_default().refusals.add(reason, 1);
     }
 
-    /// An operation failed, or got no answer in time.
+    /// Records an operation that failed or timed out.
     pub fn error(&mut self, operation: Operation, reason: &str) {
         self.open.operations.0.entry(operation).or_default().errors.add(reason, 1);
     }
 
-    /// A promise was broken so many times. The example is only asked for while there are few.
+    /// Records `count` violations. Calls `example` only while fewer than the maximum number of examples are stored.
     pub fn violation(&mut self, kind: Violation, count: u64, example: impl FnOnce() -> String) {
         if count > 0 {
             self.open.correctness.add(kind, count, iter::once_with(example));
         }
     }
 
-    /// The worker itself got to something so much later than it was due.
+    /// Records how late the worker started a scheduled action.
     pub fn lag(&mut self, late: Duration) {
         self.lag.record(late);
     }
 
-    /// Ends the interval, with the sessions that are open now, and begins the next. It is called once a second.
+    /// Returns the current interval with the given open `sessions`, and begins the next. Called once a second.
     pub fn take(&mut self, sessions: Sessions) -> Interval {
         let mut interval = mem::take(&mut self.open);
         for (operation, (latency, service)) in Operation::ALL.into_iter().zip(&mut self.times) {

@@ -1,4 +1,4 @@
-//! `hansard load report`: the report of a run, made anew from its JSON.
+//! `hansard load report`: regenerates a run's HTML report from its JSON results.
 
 use std::{fs, path::PathBuf};
 
@@ -18,7 +18,7 @@ pub struct ReportArgs {
     pub report: Option<PathBuf>,
 }
 
-/// Writes the page. Whether the run passed is no matter here.
+/// Writes the HTML report. Succeeds even if the run failed.
 pub(crate) fn rerender(args: &ReportArgs) -> Result<()> {
     let unreadable = || format!("cannot read {}", args.results.display());
     let json = fs::read_to_string(&args.results).with_context(unreadable)?;

@@ -7,15 +7,15 @@ use tokio::task::JoinSet;
 
 use crate::{process, scrape};
 
-/// What a server does.
+/// A server's role in the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
     /// Holds sessions.
     Router,
-    /// Holds the record.
+    /// Stores the audit log.
     Node,
-    /// Anything else of the cluster, such as its search.
+    /// Any other cluster process, such as search.
     Other,
 }
 
@@ -32,17 +32,16 @@ impl Role {
 /// A server to measure.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Server {
-    /// No two have the same, and it stays when the server starts again.
+    /// A unique name that stays the same across restarts.
     pub name: String,
-    /// What it does.
     pub role: Role,
-    /// Its process, if that is on this machine.
+    /// The process id, if the server runs on this machine.
     pub pid: Option<u32>,
-    /// Else its metrics listener, as `http://host:port/metrics`.
+    /// The metrics URL, `http://host:port/metrics`. It is used if there is no `pid`.
     pub metrics: Option<String>,
 }
 
-/// What a server used since it was last sampled.
+/// A server's resource usage since its previous sample.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct ServerSample {
     pub(super) name: String,
@@ -51,14 +50,14 @@ pub(super) struct ServerSample {
     pub(super) rss_bytes: u64,
 }
 
-/// Remembers the process and the CPU time that each server had.
+/// Remembers each server's pid and CPU time from the previous sample.
 #[derive(Default)]
 pub(super) struct Sampler {
     before: BTreeMap<String, (Option<u32>, u64)>,
 }
 
 impl Sampler {
-    /// Asks all at once, so that a dead one holds up no other. Those that don't tell are left out.
+    /// Samples all servers concurrently, so that a dead server delays no other. Omits servers that do not respond.
     pub(super) async fn sample(&mut self, servers: Vec<Server>) -> Vec<ServerSample> {
         let asking: JoinSet<_> = servers.into_iter().map(|server| async { (usage(&server).await, server) }).collect();
         let answers = asking.join_all().await;
@@ -69,14 +68,14 @@ impl Sampler {
         let cpu_us = match self.before.insert(server.name.clone(), (server.pid, cpu_us)) {
             None => 0,
             Some((pid, before)) if pid == server.pid && before <= cpu_us => cpu_us - before,
-            // It started again, and its clock with it.
+            // The server has restarted, which reset its CPU counter.
             Some(_) => cpu_us,
         };
         ServerSample { name: server.name, role: server.role, cpu_us, rss_bytes }
     }
 }
 
-/// CPU since the start in microseconds, and memory in bytes.
+/// Returns a server's total CPU time in microseconds, and its resident memory in bytes.
 async fn usage(server: &Server) -> Option<(u64, u64)> {
     if let Some(pid) = server.pid {
         return process::usage(pid).map(|usage| (usage.cpu_us, usage.rss_bytes));

@@ -1,4 +1,4 @@
-//! The results as text for a terminal. The verdict comes last, where the eye is when a run ends.
+//! Formats the results for a terminal. The verdict comes last, so that it is visible when a run ends.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use super::{
 };
 
 impl Results {
-    /// Tables for people, with the warnings and the verdict.
+    /// Returns human-readable tables, followed by the warnings and the verdict.
     pub fn summary(&self) -> String {
         Summary(self).to_string()
     }
@@ -54,7 +54,7 @@ impl fmt::Display for Summary<'_> {
 }
 
 impl Summary<'_> {
-    /// Most people sign in before anything counts, so this is where their connects are shown.
+    /// Prints the phases with their connect figures, because most users sign in before the measured phases.
     fn phases(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,

@@ -1,5 +1,5 @@
-//! Plots as inline SVG that needs no script. Lines stretch with the page, while labels, which are placed by percent,
-//! keep their size: the same plot can be read on a phone and on paper.
+//! Renders plots as inline SVG without scripts. Lines stretch with the page, while labels are positioned by percentage
+//! and keep their size, so a plot is readable on a phone and on paper.
 
 use std::{collections::BTreeSet, ops::Range};
 
@@ -10,19 +10,19 @@ use crate::results::{
     units,
 };
 
-/// Steps from the top of a plot to its bottom. Whole numbers keep a page small.
+/// The plot's height in SVG units. Coordinates are rounded to integers to keep the page small.
 const HEIGHT: f64 = 400.0;
-/// A plot by percentile goes from the slowest of 2 to the slowest of 10,000, logarithmically, in so many steps.
+/// A percentile plot runs logarithmically from p50 (1 in 2) to p99.99 (1 in 10,000), in this many steps.
 const PERCENTILE_STEPS: u32 = 120;
 const PERCENTILE_RANGE: f64 = 5_000.0;
-/// Marks that are closer than this percentage of the run get no number, as it could not be read.
+/// Marks closer together than this percentage of the width get no number, because the numbers would overlap.
 const MARK_DISTANCE: f64 = 5.0;
 
-/// What the vertical axis measures. Times have a logarithmic scale.
+/// The quantity on the vertical axis. Times use a logarithmic scale.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Quantity {
     Time,
-    /// A number of the named things.
+    /// A count, with the name of its unit.
     Count(&'static str),
     Rate,
     Bytes,
@@ -41,10 +41,10 @@ impl Quantity {
     }
 }
 
-/// Values at equal distances, with gaps.
+/// Evenly spaced values, some of which may be missing.
 pub(super) struct Series {
     name: &'static str,
-    /// Classes of the style sheet: a colour, and maybe `dashed`, `thin` or `area`.
+    /// The CSS classes: a colour, and optionally `dashed`, `thin` or `area`.
     style: &'static str,
     values: Vec<Option<f64>>,
 }
@@ -59,7 +59,7 @@ impl Series {
         Self { name, style, values: run.timeline.iter().map(value).collect() }
     }
 
-    /// It ends where there are too few values to tell a percentile from the maximum.
+    /// Builds a percentile curve. It ends where there are too few values to distinguish a percentile from the maximum.
     pub(super) fn by_percentile(name: &'static str, style: &'static str, histogram: &Histogram) -> Self {
         let values = (0..=PERCENTILE_STEPS).map(|step| {
             let one_in = 2.0 * PERCENTILE_RANGE.powf(f64::from(step) / f64::from(PERCENTILE_STEPS));
@@ -72,7 +72,7 @@ impl Series {
         !self.values.iter().flatten().any(|value| *value > 0.0)
     }
 
-    /// The line, and the area below it if its style has one. A value between two gaps is a dot.
+    /// Draws the line, and the area below it if the style has one. A single value between two gaps is drawn as a dot.
     fn draw(&self, scale: &Scale) -> Markup {
         let heights = self.values.iter().map(|value| value.map(|value| (scale.depth(value) * HEIGHT).round() as i64));
         let points: Vec<_> = heights.enumerate().collect();
@@ -110,7 +110,7 @@ impl Scale {
             let low = least.log10().floor() as i32;
             let high = (most.log10().ceil() as i32).max(low + 1);
             let mut ticks: Vec<_> = (low..=high).map(|power| 10_f64.powi(power)).collect();
-            // Nothing could be read off a scale that has only its two ends.
+            // Add intermediate ticks if the scale spans only one decade.
             if let [first, last] = ticks[..] {
                 ticks = vec![first, first * 2.0, first * 5.0, last];
             }
@@ -125,7 +125,7 @@ impl Scale {
         }
     }
 
-    /// 0 at the top and 1 at the bottom.
+    /// Returns a value's vertical position, from 0 at the top to 1 at the bottom.
     fn depth(&self, value: f64) -> f64 {
         let (low, high) = (self.ticks[0], self.ticks[self.ticks.len() - 1]);
         let along = |value: f64| if self.logarithmic { value.ln() } else { value };
@@ -135,19 +135,19 @@ impl Scale {
 
 /// A horizontal axis, which many plots share.
 pub(super) struct Axis {
-    /// Ticks and whatever else lies behind the lines.
+    /// The ticks and other elements behind the lines.
     backdrop: Markup,
-    /// The part of the width that lines are drawn in, in the distances of their values.
+    /// The visible horizontal range, in units of the spacing between values.
     left: f64,
     width: f64,
 }
 
-/// A share of the width or height as a percentage.
+/// Converts a fraction of the width or height to a percentage.
 pub(super) fn percent(share: f64) -> f64 {
     (share.clamp(0.0, 1.0) * 1e3).round() / 10.0
 }
 
-/// Where so many seconds from `at` on begin, and how wide they are, as percentages of what is shown.
+/// Returns the offset and width of the period of `seconds` from `at`, as percentages of the `shown` range.
 pub(super) fn extent(at: f64, seconds: f64, shown: &Range<f64>) -> (f64, f64) {
     let share = |at: f64| ((at - shown.start) / (shown.end - shown.start).max(1.0)).clamp(0.0, 1.0);
     (percent(share(at)), percent(share(at + seconds) - share(at)))
@@ -167,7 +167,7 @@ impl Axis {
         Self { backdrop: ticks.collect(), left: 0.0, width: f64::from(PERCENTILE_STEPS) }
     }
 
-    /// A stretch of the run, in seconds, with its phases and its marks.
+    /// Builds a time axis for the `shown` seconds of the run, with phases and marks.
     pub(super) fn of_time(run: &Results, shown: &Range<f64>) -> Self {
         let seconds = (shown.end - shown.start).clamp(1.0, 1e9);
         let share = |at: f64| (at - shown.start) / seconds;
@@ -207,13 +207,13 @@ impl Axis {
         for at in (0..=6).map(|tick| (first + f64::from(tick)) * step).filter(|at| share(*at) <= 1.0) {
             backdrop.push(tick(share(at), &format!("{} {unit}", units::number(at / unit_seconds))));
         }
-        // A value stands in the middle of its stretch.
+        // Centre each value in its time step.
         let stretch = run.timeline.first().map_or(1.0, |point| point.seconds.max(1.0));
         let (left, width) = (units::rounded(shown.start / stretch) - 0.5, units::rounded(seconds / stretch));
         Self { backdrop: backdrop.into_iter().collect(), left, width }
     }
 
-    /// A plot with its title and legend, or nothing if there is nothing to see. The first series lies on top.
+    /// Renders a plot with its title and legend, or nothing if all series are empty. The first series is drawn on top.
     pub(super) fn plot(&self, title: &str, note: &str, quantity: Quantity, mut series: Vec<Series>) -> Markup {
         series.retain(|series| !series.is_empty());
         if series.is_empty() {

@@ -14,7 +14,7 @@ fn badge(good: bool, word: &str) -> Markup {
     markup!("<span class=\"badge {}\">{}</span>", if good { "good" } else { "bad" }, word)
 }
 
-/// A count in which anything but 0 should catch the eye.
+/// Renders a count, highlighted unless it is 0.
 fn failures(count: u64) -> Markup {
     if count == 0 { markup!("<span class=quiet>0</span>") } else { markup!("<b>{}</b>", units::count(count)) }
 }
@@ -32,7 +32,7 @@ pub(super) fn examples(run: &Results) -> Markup {
 
 pub(super) fn thresholds(run: &Results) -> Markup {
     let rows = run.thresholds.iter().map(|verdict| {
-        // The limit stands at two thirds of the bar, which leaves room to show by how much it was passed.
+        // The limit is at two thirds of the bar, which leaves room to show how far it was exceeded.
         let bar = verdict.value.filter(|_| verdict.limit > 0.0).map(|value| {
             let style = if verdict.passed { "good" } else { "bad" };
             markup!(

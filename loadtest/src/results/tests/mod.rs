@@ -1,4 +1,4 @@
-//! From what workers note to the verdict.
+//! Tests of the path from a worker's measurements to the verdict.
 
 mod outputs;
 mod sample;
@@ -11,7 +11,7 @@ fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
-/// A second of a worker, as it arrives at the controller, with nothing in it that depends on this machine.
+/// Returns a one-second interval as the controller receives it, with fixed values for the machine-dependent fields.
 fn second(on_trunks: u64, note: impl FnOnce(&mut Recorder)) -> Interval {
     let mut recorder = Recorder::new();
     note(&mut recorder);
@@ -35,13 +35,13 @@ fn finish(run: Collector, end: f64) -> Results {
 }
 
 #[test]
-fn workers_merge_by_histogram_whenever_their_intervals_arrive() {
+fn delayed_intervals_merge_into_the_right_second() {
     let mut run = collector(&[]);
     run.add(1.0, "quick", sends(98, 10));
     run.add(1.1, "slow", sends(2, 900));
     run.add(2.0, "quick", sends(98, 10));
     run.add(3.0, "quick", sends(98, 10));
-    // The network held up one interval until the next was there.
+    // The network delayed one interval, so that it arrives together with the next.
     run.add(3.2, "slow", sends(2, 900));
     run.add(3.2, "slow", sends(2, 900));
     let results = finish(run, 3.0);
@@ -53,7 +53,7 @@ fn workers_merge_by_histogram_whenever_their_intervals_arrive() {
 }
 
 #[test]
-fn threads_of_a_process_add_their_work_but_not_its_memory() {
+fn merging_threads_sums_work_but_not_process_memory() {
     let mut both = sends(1, 5);
     both.merge(&sends(2, 5));
     let work = (both.operations.count(Operation::Send), both.sessions.total(), both.threads);
@@ -61,7 +61,7 @@ fn threads_of_a_process_add_their_work_but_not_its_memory() {
 }
 
 #[test]
-fn days_are_coarsened_and_keep_their_worst_second() {
+fn long_timeline_is_downsampled_and_keeps_maximum_latency() {
     let (mut run, usual, end) = (collector(&[]), sends(4, 10), 2 * 86_400);
     for at in (64..=end).step_by(64) {
         let interval = if at == 6_400 { sends(4, 7_000) } else { usual.clone() };
@@ -75,7 +75,7 @@ fn days_are_coarsened_and_keep_their_worst_second() {
 }
 
 #[test]
-fn warm_up_is_left_out_of_the_figures_but_not_of_correctness() {
+fn warm_up_counts_for_violations_but_not_for_totals() {
     let mut run = collector(&["send.max <= 10ms", "send.max > 1s in warm-up"]);
     run.begin_phase(0.0, "warm-up", false);
     run.add(1.0, "worker", sends(1, 5_000));
@@ -102,7 +102,7 @@ fn a_run_in_which_nothing_succeeded_fails() {
 }
 
 #[test]
-fn rates_leave_out_the_wait_at_the_end_and_a_share_of_no_tries_shows_nothing() {
+fn rates_exclude_the_final_wait() {
     let mut run = collector(&["send.rate == 30/s", "search.errors.rate < 1%"]);
     run.add(1.0, "worker", sends(60, 10));
     run.was_active_for(2.0);
@@ -111,7 +111,7 @@ fn rates_leave_out_the_wait_at_the_end_and_a_share_of_no_tries_shows_nothing() {
 }
 
 #[test]
-fn thresholds_hold_or_break() {
+fn thresholds_are_evaluated_against_measured_values() {
     let held = [
         "send.p50<11ms",
         "send.p99.9 >= 0.5s",
@@ -148,7 +148,7 @@ fn thresholds_hold_or_break() {
 }
 
 #[test]
-fn a_wrong_threshold_is_told_what_would_be_right() {
+fn invalid_threshold_error_suggests_a_fix() {
     for (text, advice) in [
         ("delivry.p99 < 1s", "the metrics of connect, resume"),
         ("send.p999 < 1s", "p99.9"),
@@ -166,7 +166,7 @@ fn a_wrong_threshold_is_told_what_would_be_right() {
 }
 
 #[test]
-fn warns_of_a_generator_that_is_busy_or_late() {
+fn saturated_or_lagging_generator_causes_warning() {
     let warns = |interval| {
         let mut run = collector(&[]);
         run.add(1.0, "worker", interval);

@@ -1,4 +1,4 @@
-//! What people and programs get to read.
+//! Tests of the outputs: live view, summary, Prometheus, JSON and HTML.
 
 use tokio::{io::AsyncWriteExt, net::TcpListener};
 
@@ -14,7 +14,7 @@ use crate::results::{
 
 const HOSTILE: &str = "<script>\"&\\\n\x1b[2J";
 
-/// A run in which every text that comes from outside is [`HOSTILE`].
+/// Returns a run in which every externally supplied text is [`HOSTILE`].
 fn hostile() -> Collector {
     let text = || HOSTILE.to_owned();
     let about =
@@ -35,7 +35,7 @@ fn hostile() -> Collector {
 }
 
 #[test]
-fn texts_from_outside_are_never_markup_or_commands_to_a_terminal() {
+fn external_text_is_escaped_in_html_and_terminal_output() {
     let lines = LiveView::new(Screen::Lines).next(&hostile(), 1.0, None);
     assert!(!lines.contains('\x1b') && lines.lines().count() == 4, "{lines}");
     assert!(!LiveView::new(Screen::Coloured).next(&hostile(), 1.0, None).contains("\x1b[2J"));
@@ -46,7 +46,7 @@ fn texts_from_outside_are_never_markup_or_commands_to_a_terminal() {
 }
 
 #[test]
-fn the_live_view_fits_a_terminal_and_covers_itself() {
+fn live_view_fits_80_columns_and_redraws_in_place() {
     let mut run = collector(&[]);
     run.about.scenario = "long ".repeat(30);
     run.begin_phase(0.0, &"long ".repeat(30), true);
@@ -63,7 +63,7 @@ fn the_live_view_fits_a_terminal_and_covers_itself() {
 }
 
 #[tokio::test]
-async fn prometheus_gets_its_text() {
+async fn prometheus_endpoint_serves_expected_metrics() {
     let text = Exposition(&hostile()).to_string();
     for line in [
         "# TYPE hansard_load_latency_seconds histogram",
@@ -84,7 +84,7 @@ async fn prometheus_gets_its_text() {
 }
 
 #[tokio::test]
-async fn a_server_elsewhere_is_measured_by_its_metrics_also_across_a_restart() {
+async fn remote_server_is_sampled_by_metrics_across_restart() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let metrics = Some(format!("http://{}/metrics", listener.local_addr().unwrap()));
     tokio::spawn(async move {
@@ -107,7 +107,7 @@ async fn a_server_elsewhere_is_measured_by_its_metrics_also_across_a_restart() {
 }
 
 #[test]
-fn the_json_has_its_documented_names_and_gives_the_same_page() {
+fn json_has_documented_fields_and_reproduces_the_report() {
     let results = sample::run(100, 100.0, false);
     let json: serde_json::Value = serde_json::from_str(&results.json()).unwrap();
     for pointer in [
@@ -136,7 +136,7 @@ fn the_json_has_its_documented_names_and_gives_the_same_page() {
 }
 
 #[test]
-fn a_page_with_as_many_points_as_any_is_small_and_needs_nothing_else() {
+fn largest_report_is_small_and_self_contained() {
     let page = sample::run(timeline::MOST_POINTS as u64, 400.0, true).html();
     assert!(page.len() < 200_000, "{} bytes", page.len());
     for foreign in ["<script", "src=", "href=", "url(", "@import", "NaN", "inf"] {

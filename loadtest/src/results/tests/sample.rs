@@ -1,4 +1,4 @@
-//! An invented run that has everything a real one can have.
+//! Generates a synthetic run with every feature that a real run can have.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use crate::results::{
     servers::ServerSample,
 };
 
-/// Begins at these parts of the run.
+/// Each phase's start as a fraction of the run, its name, and whether it is measured.
 const PHASES: [(f64, &str, bool); 6] = [
     (0.0, "set-up", false),
     (0.05, "arrival", true),
@@ -19,7 +19,7 @@ const PHASES: [(f64, &str, bool); 6] = [
 const STORM: f64 = 0.5;
 const KILL: f64 = 0.78;
 
-/// The same numbers between 0 and 1 in every run.
+/// A deterministic source of numbers between 0 and 1.
 struct Noise(u64);
 
 impl Noise {
@@ -28,18 +28,18 @@ impl Noise {
         (self.0 >> 11) as f64 / (1_u64 << 53) as f64
     }
 
-    /// Mostly about so long, with a long tail.
+    /// Returns a duration of typically `ms` milliseconds, with a long tail.
     fn time(&mut self, ms: f64) -> Duration {
         Duration::from_secs_f64(ms * (0.5 + 0.6 * self.next()) / (self.next() + 1e-5).powf(0.25) / 1e3)
     }
 }
 
-/// A run of so many seconds with about so many deliveries in each. A troubled one breaks promises and thresholds.
+/// Returns a run of `seconds` with about `deliveries` per second. A `failing` run has violations and misses thresholds.
 pub(super) fn run(seconds: u64, deliveries: f64, troubled: bool) -> Results {
     let thresholds = ["delivery.p99 < 200ms", "send.p99.9 < 1s", "connect.p99 < 1s in arrival", "errors.rate < 0.5%"];
     let about = About {
         scenario: "office-day".to_owned(),
-        description: "A day in three offices: people arrive, talk, search and share files.".to_owned(),
+        description: "A day in three offices: people arrive, chat, search and share files.".to_owned(),
         definition: "name = \"office-day\"\npeople = 20_000\n\n[rooms]\ncount = 800\nzipf = 1.1\n".to_owned(),
         seed: 7,
         facts: vec![("cluster".to_owned(), "3 nodes and 2 routers on this machine".to_owned())],
