@@ -1,4 +1,4 @@
-//! The settings of `hansard router`, and the `RouterConfig` that they give.
+//! The settings of `hansard router`, and their conversion to a `RouterConfig`.
 
 use std::path::PathBuf;
 
@@ -10,7 +10,7 @@ use super::table::settings;
 use crate::settings;
 
 settings! {
-    /// What a router can be told.
+    /// The settings of a router.
     pub(crate) RouterSettings {
         name: Option<String>, "NAME", "", "The router's display name [default: the host name]";
         site: String, "SITE", "default", "The router's site. Clients are offered alternative routers at the same site first";
@@ -177,7 +177,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn defaults_are_those_of_a_router() {
+    fn default_settings_match_default_router_config() {
         let mut settings = RouterSettings { name: Some("router1".to_owned()), ..RouterSettings::default() };
         let told = serde_json::to_value(config(&mut settings).unwrap()).unwrap();
         let few = ["name", "site", "grpc_listen", "ws_listen", "metrics_listen", "nodes", "jwks", "issuer"];

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use super::table::settings;
 
 settings! {
-    /// What the scanner's worker can be told.
+    /// The settings of the virus scan worker.
     pub(crate) ScanSettings {
         scanner: String, "SCANNER", "", "The virus scanner: a clamd socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or icap://HOST:1344/SERVICE";
         files: String, "PLACE", "", "The routers' file store: a directory, or s3://BUCKET/PREFIX";

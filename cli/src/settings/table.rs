@@ -1,5 +1,5 @@
-//! The `settings!` macro. One line of a table makes a setting's flag, environment variable, key in the file, default,
-//! help, and row in docs/operate/settings.md.
+//! The `settings!` macro. Each line of a table defines a setting's flag, environment variable, file key, default, help
+//! text, and row in docs/operate/settings.md.
 
 use std::marker::PhantomData;
 use std::path::PathBuf;
@@ -11,34 +11,34 @@ use hansard_runtime::config::{Key, Kind};
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value};
 
-/// One setting.
+/// The definition of one setting.
 #[derive(Debug)]
 pub(crate) struct Setting {
-    /// Its name in the file, and its kind.
+    /// The setting's name in the settings file, and the kind of its value.
     pub(crate) key: Key,
-    /// The placeholder for its value in help, such as `HOST:PORT`.
+    /// The placeholder for the value in help, such as `HOST:PORT`.
     pub(crate) value: &'static str,
-    /// Its default, written as in the environment; empty if there is none, or if the help describes it.
+    /// The default, in the syntax of an environment variable. It is empty if there is no default, or if the help text
+    /// describes the default.
     pub(crate) default: &'static str,
-    /// Its help text.
     pub(crate) help: &'static str,
 }
 
-/// All settings of a server.
+/// The settings table of a server or worker.
 pub(crate) trait Table {
-    /// In the order in which people are shown them.
+    /// All settings, in the order in which help and the manual show them.
     const SETTINGS: &'static [Setting];
 
     /// The new and the original name of each renamed setting. Input accepts both, and help shows the new one. Output
     /// keeps the original, because programs read it.
     const RENAMED: &'static [(&'static str, &'static str)];
 
-    /// The new name of a setting, if it was renamed.
+    /// Returns the new name of a setting, if it was renamed.
     fn new_name(setting: &Setting) -> Option<&'static str> {
         Self::RENAMED.iter().find(|(_, old)| *old == setting.key.name).map(|(new, _)| *new)
     }
 
-    /// The names and kinds that the loader of configuration accepts.
+    /// Returns the names and kinds that the configuration loader accepts.
     fn keys() -> Vec<Key> {
         Self::SETTINGS.iter().map(|setting| setting.key).collect()
     }
@@ -46,21 +46,21 @@ pub(crate) trait Table {
 
 /// A Rust type that a setting can have.
 pub(crate) trait SettingType {
-    /// How its value is parsed.
+    /// Determines how a value of this type is parsed.
     const KIND: Kind;
 
     /// Parses the default column of a table.
     fn parse_default(text: &str) -> Self;
 }
 
-/// The table of a server: `name: type, "VALUE", "default", "help";`.
+/// Defines a settings table, with one line per setting: `name: type, "VALUE", "default", "help";`.
 ///
 /// An optional `renamed` block has lines `new_name: formerly, "name";`. They begin like the other lines, so that the
 /// scripts in `deploy/` accept both names.
 macro_rules! settings {
     (
         $(#[$doc:meta])*
-        $visible:vis $table:ident { $($name:ident: $form:ty, $value:literal, $standard:literal, $help:literal;)* }
+        $visible:vis $table:ident { $($name:ident: $form:ty, $value:literal, $default:literal, $help:literal;)* }
         $(renamed { $($new:ident: formerly, $old:literal;)* })?
     ) => {
         $(#[$doc])*
@@ -77,7 +77,7 @@ macro_rules! settings {
                     <$form as $crate::settings::table::SettingType>::KIND,
                 ),
                 value: $value,
-                default: $standard,
+                default: $default,
                 help: $help,
             },)*];
             const RENAMED: &'static [(&'static str, &'static str)] = &[$($((stringify!($new), $old),)*)?];
@@ -85,7 +85,7 @@ macro_rules! settings {
 
         impl Default for $table {
             fn default() -> Self {
-                Self { $($name: $crate::settings::table::SettingType::parse_default($standard),)* }
+                Self { $($name: $crate::settings::table::SettingType::parse_default($default),)* }
             }
         }
     };
@@ -93,13 +93,13 @@ macro_rules! settings {
 pub(crate) use settings;
 
 macro_rules! setting_types {
-    ($($form:ty => $kind:ident, $standard:expr;)*) => {
+    ($($form:ty => $kind:ident, $default:expr;)*) => {
         $(impl SettingType for $form {
             const KIND: Kind = Kind::$kind;
 
             fn parse_default(text: &str) -> Self {
-                let standard: fn(&str) -> Self = $standard;
-                standard(text)
+                let parse: fn(&str) -> Self = $default;
+                parse(text)
             }
         })*
     };
@@ -130,7 +130,8 @@ fn number<T: std::str::FromStr>(text: &str) -> T {
 }
 
 impl Setting {
-    /// Its flag, without the dashes. Secrets have none, since every user of a machine can see a process's flags.
+    /// Returns the setting's flag, without the leading dashes. Tables have no flag. Secrets have none either, because
+    /// every user of a machine can see a process's flags.
     pub(crate) fn flag(&self) -> Option<String> {
         let has_one = !matches!(self.key.kind, Kind::Secret | Kind::Table);
         has_one.then(|| self.key.name.replace('_', "-"))
@@ -140,7 +141,7 @@ impl Setting {
         let long: &'static str = self.flag()?.leak();
         let help = match self.default {
             "" => self.help.to_owned(),
-            standard => format!("{} [default: {standard}]", self.help),
+            default => format!("{} [default: {default}]", self.help),
         };
         let argument = Arg::new(self.key.name).value_name(self.value).help(help);
         let argument = match new_name {
@@ -172,7 +173,7 @@ impl Setting {
     }
 }
 
-/// The flags that were given.
+/// The settings that were given as command-line flags.
 #[derive(Debug)]
 pub(crate) struct Flags<T>(Map<String, Value>, PhantomData<T>);
 

@@ -1,4 +1,4 @@
-//! The settings of every command that reads the record from the nodes with a worker's certificate.
+//! The settings of every command that reads the audit log from the nodes with a worker certificate.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use super::table::{Flags, settings};
 use crate::exit::Failure;
 use crate::settings;
 
-/// How a worker reaches the cluster.
+/// The options with which a worker connects to the nodes.
 #[derive(Debug, Args)]
 pub(crate) struct WorkerArgs {
     /// A TOML settings file. Its keys are the flag names with underscores, such as tls_cert.
@@ -26,7 +26,7 @@ pub(crate) struct WorkerArgs {
 }
 
 settings! {
-    /// What a worker can be told.
+    /// The connection and logging settings of a worker.
     pub(crate) WorkerSettings {
         nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Comma-separated addresses of one or more nodes (their `listen` port)";
         reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "Comma-separated address overrides for nodes that this process cannot reach at their advertised address, such as node3.example.com:7400=10.1.0.7:7400";
@@ -53,7 +53,8 @@ impl WorkerArgs {
     }
 }
 
-/// Opens the routers' store of files. A directory must exist already: a new one would hold none of their files.
+/// Opens the routers' file store. A directory must already exist, because a newly created directory would contain none
+/// of the routers' files.
 pub(crate) fn open_file_store(place: &str) -> Result<Files> {
     if let Ok(Location::Directory(path)) = place.parse()
         && !path.is_dir()

@@ -10,14 +10,14 @@ use serde::Serialize;
 
 use super::SigningKey;
 
-/// The claims of a token that is to be issued.
+/// The claims of a token to issue.
 #[derive(Debug)]
 pub(crate) struct Grant<'a> {
     pub(crate) issuer: &'a str,
     pub(crate) audience: &'a str,
     pub(crate) subject: &'a str,
     pub(crate) operator: bool,
-    /// It may open trunks, if it is an operator's.
+    /// Whether the token may open trunks. This only has an effect for an operator.
     pub(crate) trunk: bool,
     pub(crate) ttl: Duration,
 }
@@ -25,9 +25,9 @@ pub(crate) struct Grant<'a> {
 /// A signed token.
 pub(crate) struct Issued {
     pub(crate) text: String,
-    /// Its `jti`.
+    /// The token's `jti` claim.
     pub(crate) id: String,
-    /// When it ends, Unix time in seconds.
+    /// The expiry time, in seconds since the Unix epoch.
     pub(crate) expires_s: u64,
 }
 
@@ -45,12 +45,12 @@ struct Claims<'a> {
     scope: Option<&'a str>,
 }
 
-/// Unix time in seconds.
+/// Returns the current time in seconds since the Unix epoch.
 pub(crate) fn now_s() -> u64 {
     u64::try_from(SystemClock.now_us() / 1_000_000).unwrap_or(0)
 }
 
-/// Signs `grant` as of `now_s`.
+/// Signs a token for `grant`, with `now_s` as the time of issue.
 pub(crate) fn issue(key: &SigningKey, grant: &Grant<'_>, now_s: u64) -> Result<Issued> {
     let id = HEXLOWER.encode(&OsEntropy.id());
     let expires_s = now_s.saturating_add(grant.ttl.as_secs());
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_verifies_against_the_jwks() {
+    fn issued_token_verifies_against_jwks() {
         let (issued, claims) = round_trip(true);
         assert_eq!(claims["sub"], "carol");
         assert_eq!(claims["jti"], issued.id.as_str());
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn people_have_no_role_unless_given() {
+    fn non_operator_token_has_no_roles_claim() {
         assert!(round_trip(false).1.get("roles").is_none());
     }
 }

@@ -1,4 +1,4 @@
-//! The Ed25519 key that signs a development cluster's tokens, and its public half as a JWKS.
+//! The Ed25519 key that signs a development cluster's tokens, and its public key as a JWKS.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::os::files;
 
-/// A signing key.
+/// An Ed25519 key pair for signing tokens.
 pub(crate) struct SigningKey {
     pair: KeyPair,
 }
@@ -31,7 +31,7 @@ impl SigningKey {
         Ok(Self { pair })
     }
 
-    /// Reads the key at `path`, or makes one there, readable by its owner alone.
+    /// Reads the key at `path`. If the file is missing, first creates a key that only its owner can read.
     pub(crate) fn load_or_create(path: &Path) -> Result<Self> {
         if !path.exists() {
             let pair = KeyPair::generate_for(&PKCS_ED25519)?;
@@ -40,19 +40,19 @@ impl SigningKey {
         Self::load(path)
     }
 
-    /// The private key, PKCS #8 DER.
+    /// Returns the private key as PKCS #8 DER.
     pub(super) fn der(&self) -> Vec<u8> {
         self.pair.serialize_der()
     }
 
-    /// The key's id: its RFC 7638 thumbprint.
+    /// Returns the key id, which is the key's RFC 7638 thumbprint.
     pub(super) fn id(&self) -> String {
-        // The members in this order without spaces are what the RFC hashes.
+        // The RFC hashes the JSON members in this order, without whitespace.
         let canonical = format!(r#"{{"crv":"Ed25519","kty":"OKP","x":"{}"}}"#, self.public());
         BASE64URL_NOPAD.encode(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref())
     }
 
-    /// The public half, for routers.
+    /// Returns the public key as a JWKS, with which routers verify tokens.
     pub(crate) fn jwks(&self) -> Value {
         json!({ "keys": [{
             "kty": "OKP", "crv": "Ed25519", "alg": "EdDSA", "use": "sig", "kid": self.id(), "x": self.public(),
@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_made_key_is_private_and_is_kept() {
+    fn created_key_is_owner_only_and_reused() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("signing.key");
         let made = SigningKey::load_or_create(&path).unwrap();
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_key_is_named() {
+    fn missing_or_invalid_key_file_is_reported() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("signing.key");
         assert!(SigningKey::load(&path).err().unwrap().to_string().contains("signing.key"));

@@ -16,7 +16,7 @@ pub(crate) const DEV_ISSUER: &str = "https://dev.hansard.internal";
 /// The default audience of tokens.
 pub(crate) const AUDIENCE: &str = "hansard";
 
-/// Refuses a subject that would look like another, or like none.
+/// Rejects a subject with invisible characters, which could look like another subject or like an empty one.
 pub(crate) fn check_subject(subject: &str) -> Result<()> {
     if is_visible(subject) {
         return Ok(());

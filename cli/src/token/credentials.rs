@@ -1,4 +1,5 @@
-//! `hansard token create`, `list` and `end`: credentials that the cluster itself keeps, and that need no signing key.
+//! `hansard token create`, `list` and `end`: manage the credentials that the cluster itself stores, which need no
+//! signing key.
 
 use std::time::Duration;
 
@@ -13,7 +14,6 @@ use crate::lookup::people::person_id;
 use crate::output::{Output, print, render};
 use crate::parse::duration;
 
-/// `token create`
 #[derive(Debug, Args)]
 pub(crate) struct CreateArgs {
     /// A label that identifies the token in `hansard token list`.
@@ -34,7 +34,6 @@ pub(crate) struct CreateArgs {
     repeat: RepeatArgs,
 }
 
-/// `token list`
 #[derive(Debug, Args)]
 pub(crate) struct ListArgs {
     /// List the credentials of one of your bots, by id, user name or token subject. Operators can specify any user.
@@ -44,7 +43,6 @@ pub(crate) struct ListArgs {
     connect: ConnectArgs,
 }
 
-/// `token end`
 #[derive(Debug, Args)]
 pub(crate) struct EndArgs {
     /// The credential's id, as shown by `hansard token list`.
@@ -99,7 +97,8 @@ pub(super) async fn list(args: ListArgs) -> Result<()> {
     render::table(&["id", "kind", "label", "scopes", "expires", "last used"], rows)
 }
 
-/// A token or browser session without scopes has all of its user's permissions. Other kinds only serve to sign in.
+/// Formats a credential's scopes. A token or browser session without scopes has all of its user's permissions. The
+/// other kinds are only used to sign in.
 fn scopes_cell(kind: CredentialKind, scopes: &[String]) -> String {
     match kind {
         CredentialKind::Token | CredentialKind::Browser if scopes.is_empty() => "full access".to_owned(),
@@ -107,7 +106,7 @@ fn scopes_cell(kind: CredentialKind, scopes: &[String]) -> String {
     }
 }
 
-/// The cluster records only the UTC day of a credential's last use.
+/// Formats a time as a date, because the cluster records only the UTC day of a credential's last use.
 fn date_cell(seconds: Option<i64>) -> String {
     let time = seconds.and_then(|seconds| DateTime::from_timestamp(seconds, 0));
     time.map_or_else(String::new, |time| time.date_naive().to_string())
@@ -128,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_table_shows_full_access_and_the_date_of_last_use() {
+    fn credential_table_shows_full_access_and_last_use_date() {
         assert_eq!(scopes_cell(CredentialKind::Token, &[]), "full access");
         assert_eq!(scopes_cell(CredentialKind::Token, &["chat".to_owned()]), "chat");
         assert_eq!(scopes_cell(CredentialKind::Invitation, &[]), "");

@@ -1,4 +1,4 @@
-//! `hansard token`: issues tokens that a local key signs, revokes tokens, and manages the cluster's own credentials.
+//! `hansard token`: issues tokens signed with a local key, revokes tokens, and manages the cluster's own credentials.
 
 mod credentials;
 
@@ -48,14 +48,14 @@ pub(crate) enum TokenCommand {
     End(credentials::EndArgs),
 }
 
-/// What a person may do beyond talking.
+/// A role that a token can grant in addition to messaging.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum RoleName {
     /// Operate the cluster and revoke tokens.
     Operator,
 }
 
-/// What a signed token may be used for beyond its person's rights.
+/// A permission that a signed token can carry in addition to its user's rights.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum ScopeName {
     /// Open trunks (multiplexed sessions) on a load-test cluster.
@@ -113,7 +113,6 @@ pub(crate) struct RevokeArgs {
     repeat: RepeatArgs,
 }
 
-/// Runs a token command.
 pub(crate) async fn run(command: TokenCommand) -> Result<Exit> {
     match command {
         TokenCommand::Issue(args) => issue_token(&args)?,
@@ -175,7 +174,7 @@ async fn revoke(args: RevokeArgs) -> Result<()> {
     };
     let result = client.revoke(target).await;
     let pending = match &result {
-        // Routers of 0.3.0 report a pending revocation in a successful response.
+        // Routers of release 0.3.0 report a revocation that awaits approval in a successful response.
         Ok(response) => Some(response.act.clone()).filter(|act| !act.is_empty()),
         Err(ClientError::Refused(detail)) => detail.metadata.get("act").cloned(),
         Err(_) => None,

@@ -1,4 +1,4 @@
-//! `hansard debug bundle`: gathers what support needs to see, without messages or secrets.
+//! `hansard debug bundle`: collects diagnostics for a support request, without messages or secrets.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -17,13 +17,12 @@ use crate::exit::Exit;
 use crate::local_node::status;
 use crate::output::print;
 
-/// How long a process may take for its metrics.
+/// The timeout for fetching a process's metrics.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Lines of each log that are taken, from its end.
+/// The number of lines to include from the end of each log.
 const LOG_LINES: usize = 10_000;
 
-/// What can be gathered.
 #[derive(Debug, Subcommand)]
 pub(crate) enum DebugCommand {
     /// Print a JSON support bundle with versions, settings, metrics, cluster status and logs.
@@ -33,7 +32,6 @@ pub(crate) enum DebugCommand {
     Bundle(BundleArgs),
 }
 
-/// `debug bundle`
 #[derive(Debug, Args)]
 pub(crate) struct BundleArgs {
     /// Data directories of nodes that run on this machine.
@@ -49,7 +47,7 @@ pub(crate) struct BundleArgs {
     connect: ConnectArgs,
 }
 
-/// Runs it.
+/// Collects the bundle and prints it as JSON.
 pub(crate) async fn run(DebugCommand::Bundle(args): DebugCommand) -> Result<Exit> {
     let mut nodes = Map::new();
     for data in &args.data {
@@ -76,7 +74,7 @@ pub(crate) async fn run(DebugCommand::Bundle(args): DebugCommand) -> Result<Exit
     Ok(Exit::Ok)
 }
 
-/// What was found, or why nothing was.
+/// Returns the collected value, or an object with the reason why it is missing.
 fn or_why(found: Result<Value>) -> Value {
     found.unwrap_or_else(|error| json!({"missing": format!("{error:#}")}))
 }
@@ -86,7 +84,7 @@ async fn cluster(connect: &ConnectArgs) -> Result<Value> {
     Ok(serde_json::from_str(&json::encode_all_fields(&status)?)?)
 }
 
-/// A page by HTTP, in plaintext as processes serve their metrics.
+/// Fetches a page over plaintext HTTP, which is how processes serve their metrics.
 async fn fetch(url: &str) -> Result<String> {
     let Some(rest) = url.strip_prefix("http://") else { bail!("{url} does not begin with http://") };
     let (host, path) = rest.split_once('/').unwrap_or((rest, "metrics"));
@@ -112,7 +110,8 @@ fn end_of(log: &std::path::Path) -> Result<Value> {
     Ok(last.iter().map(|line| without_secrets(line)).collect())
 }
 
-/// A line without tokens. None should be in a log; but logs of others may be among them.
+/// Replaces tokens in a log line with a placeholder. Hansard's logs should contain none, but the bundle may include
+/// logs of other programs.
 fn without_secrets(line: &str) -> String {
     let part_of_word = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     let mut clean = String::with_capacity(line.len());
@@ -135,7 +134,7 @@ mod tests {
 
     // Promise status-is-true.
     #[test]
-    fn tokens_in_logs_are_left_out_and_nothing_else() {
+    fn only_tokens_are_removed_from_log_lines() {
         let token = format!("eyJ{}.{}", "a".repeat(40), "b_-".repeat(9));
         let secret = format!("hansard_{}", "Z9_-".repeat(11));
         let line = format!("{{\"said\":\"Bearer {token}\", \"own\": {secret}}} hansard_node eyJ größe 1.5");

@@ -1,4 +1,4 @@
-//! `hansard key`: the file with which a cluster seals what it stores, its copy in escrow, and the key for Web Push.
+//! `hansard key`: manages the key file for encryption at rest, its escrow copy, and the key for Web Push.
 
 use std::io::{BufRead, IsTerminal};
 use std::num::NonZeroU32;
@@ -17,9 +17,9 @@ use crate::exit::{Exit, Failure};
 use crate::os::files;
 use crate::output::print;
 
-/// Rounds for each guess at a passphrase: some tenths of a second.
+/// The number of PBKDF2 iterations, which makes each passphrase guess take a few tenths of a second.
 const ROUNDS: u32 = 1_000_000;
-/// Characters of a passphrase: what guards all messages for years is no password of eight letters.
+/// The minimum length of a passphrase, in characters. It protects all messages for years, so eight are not enough.
 const SHORTEST: usize = 12;
 const LINE: &str = "hansard-escrow 1 pbkdf2-sha256";
 
@@ -77,7 +77,6 @@ pub(crate) struct CopyArgs {
     passphrase_file: Option<PathBuf>,
 }
 
-/// Runs a key command.
 pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
     match command {
         KeyCommand::Make(FileArgs { file }) => {
@@ -121,12 +120,12 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// Makes a key file.
+/// Creates a key file with a new cluster key.
 pub(crate) fn make(file: &Path) -> Result<()> {
     write_new(file, &Keyring::new(random_key()?).text())
 }
 
-/// Makes the push worker's key.
+/// Creates the push worker's VAPID key.
 pub(crate) fn make_vapid(file: &Path) -> Result<()> {
     write_new(file, &rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?.serialize_pem())
 }
@@ -179,7 +178,7 @@ fn random<const N: usize>() -> Result<[u8; N]> {
     Ok(bytes)
 }
 
-/// Refuses to overwrite a file, which may be the only copy of a key.
+/// Writes a private file. Refuses to overwrite an existing file, which may be the only copy of a key.
 fn write_new(path: &Path, text: &str) -> Result<()> {
     if path.exists() {
         let what = format!(
@@ -239,7 +238,7 @@ fn unlock(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
     let no_copy = "the file was not written by `hansard key escrow`";
     let head = lines.next().context(no_copy)?;
     let (rounds, salt) = head.strip_prefix(LINE).and_then(|rest| rest.trim().split_once(' ')).context(no_copy)?;
-    // A copy that somebody has changed must not hold us up for ever.
+    // Limit the iteration count, so that a tampered copy cannot make the command run indefinitely.
     let rounds = rounds.parse().ok().filter(|rounds| *rounds <= 100 * ROUNDS).context(no_copy)?;
     let salt = HEXLOWER.decode(salt.as_bytes()).ok().context(no_copy)?;
     let mut bytes = HEXLOWER.decode(lines.collect::<String>().as_bytes()).ok().context(no_copy)?;
@@ -254,7 +253,7 @@ mod tests {
 
     // Promise secrets-stay-secret.
     #[test]
-    fn a_copy_opens_with_its_passphrase_alone() {
+    fn escrow_copy_decrypts_only_with_correct_passphrase() {
         let ring = Keyring::new(ClusterKey::new([7; 32])).with(ClusterKey::new([8; 32])).unwrap();
         let copy = lock(&ring, b"four words are enough", &[3; 16], 10);
         assert!(!copy.contains("0707") && !copy.contains("0808"));
@@ -265,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_there_is_never_written_over() {
+    fn existing_key_is_never_overwritten() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join("cluster.key");
         assert!(run(KeyCommand::Make(FileArgs { file: file.clone() })).is_ok());

@@ -1,4 +1,4 @@
-//! `hansard load`: load tests, over the SDK alone.
+//! `hansard load`: runs load tests, which use only the SDK.
 
 use anyhow::Result;
 use hansard_loadtest::LoadCommand;
@@ -6,7 +6,8 @@ use hansard_loadtest::LoadCommand;
 use crate::exit::Exit;
 use crate::os::descriptors;
 
-/// Runs a load test on a thread and a runtime of its own. A broken promise or threshold has an exit code of its own.
+/// Runs a load test on its own thread and runtime. Returns [`Exit::Threshold`] if the test violates a guarantee or
+/// misses a threshold.
 pub(crate) fn run(command: LoadCommand) -> Result<Exit> {
     descriptors::raise();
     Ok(if hansard_loadtest::run(command)? { Exit::Ok } else { Exit::Threshold })

@@ -1,4 +1,4 @@
-//! Small commands that stand by themselves, a file each.
+//! Small standalone commands, one per file.
 
 pub(crate) mod debug;
 pub(crate) mod key;

@@ -10,7 +10,7 @@ use hansard_proto::{SOURCES, pool};
 use crate::exit::Exit;
 use crate::output::print;
 
-/// All files in one, compiled, for tools that take no `.proto` files.
+/// The file name of the compiled descriptor set, for tools that cannot read `.proto` files.
 const DESCRIPTORS: &str = "hansard.binpb";
 
 #[derive(Debug, Subcommand)]
@@ -25,7 +25,7 @@ pub(crate) enum ProtoCommand {
     },
 }
 
-/// Does it, and says which files there are.
+/// Writes the files and prints their paths.
 pub(crate) fn run(command: ProtoCommand) -> Result<Exit> {
     let ProtoCommand::Export { dir } = command;
     let descriptors = pool::public();
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_exported_is_whole_and_can_be_exported_again() {
+    fn export_includes_imports_and_can_be_repeated() {
         let dir = tempfile::tempdir().unwrap();
         for _ in 0..2 {
             run(ProtoCommand::Export { dir: dir.path().join("new") }).unwrap();

@@ -1,4 +1,4 @@
-//! `hansard worker digest`: sends e-mails to people who are away. A node can host it, too.
+//! `hansard worker digest`: sends e-mail digests to inactive users. A node can also host this worker.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,7 +16,6 @@ use crate::settings;
 use crate::settings::digest::{DigestSettings, digest_config};
 use crate::settings::table::Flags;
 
-/// `hansard worker digest`
 #[derive(Debug, Args)]
 pub(crate) struct DigestArgs {
     /// A TOML settings file. Its keys are the flag names with underscores, such as smtp_url.
@@ -26,7 +25,7 @@ pub(crate) struct DigestArgs {
     flags: Flags<DigestSettings>,
 }
 
-/// Writes to people until it is told to stop.
+/// Sends digests until the process receives a stop signal.
 pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
     let settings = settings::load(args.config.as_deref(), &args.flags)?;
     let tls = settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?;
@@ -47,14 +46,14 @@ pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
 /// Builds the digest worker that a node hosts, from a file with the settings of `hansard worker digest`. The node
 /// supplies the connection to the cluster.
 pub(crate) fn for_node(file: &Path, name: &str, record: Record, counters: Counters) -> Result<Digest> {
-    // The environment and the flags are the node's.
+    // Read only the file, because the environment and the flags belong to the node.
     let settings: DigestSettings = settings::load_file(file)?;
     let name = format!("{}@{name}", settings.name);
     Digest::new(digest_config(&settings, name), record, Arc::new(SystemClock), counters)
         .with_context(|| format!("bad configuration: {}", file.display()))
 }
 
-/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
+/// Runs the worker inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
 pub(crate) async fn host(digest: Digest) {
     loop {
         match digest.run().await {

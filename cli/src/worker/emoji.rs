@@ -39,7 +39,7 @@ pub(super) async fn run(args: EmojiArgs) -> Result<Exit> {
     let (record, _) = args.common.connect()?;
     let names: BTreeSet<&str> = args.emoji.iter().map(|name| name.trim_matches(':')).collect();
     fs::create_dir_all(&args.folder).with_context(|| format!("cannot create {}", args.folder.display()))?;
-    // The audit event cannot be erased, so it must not contain the names.
+    // The audit event cannot be erased, so it must not contain the emoji names.
     let what = format!("export of the pictures of {} custom emoji", names.len());
     note(&record, "export", (args.case, args.reason, what)).await?;
     let (mut rows, mut missing) = (Vec::new(), names.clone());

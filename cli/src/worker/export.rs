@@ -26,10 +26,10 @@ use crate::output::print;
 use crate::output::progress::with_progress;
 use crate::settings::worker::{WorkerArgs, open_file_store};
 
-/// Rooms of an export that are named where it is listed.
+/// The export's audit event lists its rooms if there are at most this many. Otherwise it gives only their number.
 const MAX_ROOMS_NAMED: usize = 10;
 
-/// How often an export reads on to the record's end, where texts are erased meanwhile.
+/// The maximum number of passes over the audit log. Another pass is needed if texts are erased during the export.
 const MAX_PASSES: usize = 5;
 
 #[derive(Debug, Args)]
@@ -86,19 +86,19 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
         }
         (None, count) => format!("export of {count} rooms"),
     };
-    // The entry has the worker by an id, which says nothing to people.
+    // Add the worker's name, because the entry identifies the worker only by an id, which means nothing to a reader.
     let what = format!("{what} by the worker {}", args.name);
     manifest.noted = note(&record, &args.name, (args.case, args.reason, what)).await?;
     let worker = Arc::new(Export::new(args.name, &args.folder, rooms, accounts));
     let work = async {
         if args.live {
-            // It ends with an error, or with the process.
+            // A live export returns only with an error. Otherwise it runs until the process stops.
             hansard_record::run(&record, worker.clone(), Until::Stopped).await?;
         }
         let ends = read_to_end(&record, &worker, &args.folder, &manifest).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
         let proved = proofs::write(&record, &args.folder, &ends, partly).await?;
-        // Files come before the formats, some of which hold them.
+        // Export the files first, because some formats embed them.
         let (present, files) = match &store {
             Some(store) => {
                 let (present, counted) = attach(&record, store, &args.folder, &read_to).await?;
@@ -140,8 +140,8 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// Records the export for records officers, and returns the request id of that entry. On a cluster of an earlier
-/// release it goes on without one.
+/// Records the export as an audit event for records officers, and returns the request id of that entry. If the cluster
+/// runs an earlier release that refuses the event, prints a note and returns an empty id.
 pub(super) async fn note(
     record: &Record,
     worker: &str,
@@ -160,8 +160,8 @@ pub(super) async fn note(
     }
 }
 
-/// Exports the record up to its end, and returns those ends. A text that is erased meanwhile was erased by a later
-/// entry, so another pass reads up to the new end.
+/// Exports each shard's audit log up to its current end, and returns those ends. If a text is erased in the meantime,
+/// the entry that explains the erasure lies after the end, so another pass reads up to the new end.
 async fn read_to_end(
     record: &Record,
     worker: &Arc<Export>,
@@ -193,7 +193,7 @@ async fn read_to_end(
     unreachable!("the last pass returns")
 }
 
-/// Writes the names of the people whom the export's lines and member lists mention.
+/// Writes the names of the users that the export's entries and member lists refer to.
 async fn write_people(
     record: &Record,
     folder: &Path,
@@ -212,7 +212,8 @@ async fn write_people(
     Ok(people)
 }
 
-/// Writes the files of all that is in an export: which are there of each shard, how many these are, and how many are left out.
+/// Exports the attached files of all exported messages. Returns the files that are present for each shard, and the
+/// numbers of written and omitted files.
 async fn attach(
     record: &Record,
     store: &Files,

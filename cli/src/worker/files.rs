@@ -1,5 +1,5 @@
-//! `hansard worker files`: keeps the store of files in step with the record, by marking the files of messages as kept
-//! and deleting erased and unsent ones. A node can host it, too.
+//! `hansard worker files`: keeps the file store consistent with the audit log. It marks the files of messages as kept,
+//! and deletes erased and unsent files. A node can also host this worker.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,23 +16,26 @@ use hansard_runtime::{Clock, SystemClock, stop_signal};
 use super::{RESTART_DELAY, unsent};
 use crate::exit::Exit;
 
-/// The interval between two sweeps for files that are in no message.
+/// The interval between sweeps for uploads that belong to no message.
 const SWEEP: Duration = Duration::from_secs(3_600);
-/// The delay of the first sweep: short, so that a process that never lives for an hour sweeps, too.
+/// The delay before the first sweep. It is short, so that a process that never runs for a full hour still sweeps.
 const FIRST_SWEEP: Duration = Duration::from_secs(5);
-/// The delay after a failed sweep, doubled with each further failure: the cluster may only have been starting.
+/// The delay after a failed sweep, doubled with each further failure. It starts short, because the cluster may only
+/// have been starting up.
 const SWEEP_RETRY: Duration = Duration::from_secs(10);
 
-/// Applies the record's entries to the store of files.
+/// Applies the audit log's entries to the file store.
 pub(crate) struct FileKeeper {
     name: String,
     files: Files,
-    /// The operator has said that there is no scanner, so each file gets a clean verdict that says so.
+    /// Whether the operator has disabled virus scanning. Each file then gets a clean verdict with `none` as the
+    /// scanner.
     unscanned: bool,
 }
 
 impl FileKeeper {
-    /// Opens the store at `place`. `scan` is `none`, or absent if a scanner gives the verdicts.
+    /// Opens the store at `place`. `scan` is the text `none` to disable scanning, or absent if a scan worker gives the
+    /// verdicts.
     pub(crate) fn new(name: String, place: &str, scan: Option<&str>) -> Result<Self> {
         let unscanned = match scan {
             None | Some("") => false,
@@ -76,7 +79,7 @@ fn failed(error: FilesError) -> RecordError {
     RecordError::Work(format!("file store error: {error}"))
 }
 
-/// A [`FileKeeper`] with the record that it follows.
+/// A [`FileKeeper`] and the audit log that it follows.
 struct FileKeeperWorker {
     keeper: FileKeeper,
     record: Record,
@@ -127,7 +130,7 @@ async fn keep(record: Record, keeper: FileKeeper) -> Result<()> {
     Ok(())
 }
 
-/// Runs it alone until it is told to stop.
+/// Runs the worker as a standalone process until it receives a stop signal.
 pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: FileKeeper) -> Result<Exit> {
     let _telemetry = telemetry::init(telemetry, "hansard-worker", &keeper.name)?;
     tokio::select! {
@@ -137,7 +140,7 @@ pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: Fil
     Ok(Exit::Ok)
 }
 
-/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
+/// Runs the worker inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
 pub(crate) async fn host(record: Record, keeper: FileKeeper) {
     loop {
         let again = FileKeeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };

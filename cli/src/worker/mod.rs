@@ -1,4 +1,5 @@
-//! `hansard worker`: the processes that follow the whole record. A node can host several of them in its own process.
+//! `hansard worker`: the processes that follow the entire audit log. A node can host several of them in its own
+//! process.
 
 pub(crate) mod digest;
 mod emoji;
@@ -31,7 +32,6 @@ use crate::exit::{Exit, Failure};
 use crate::output::render;
 use crate::settings::worker::WorkerArgs;
 
-/// What workers can be asked for.
 #[derive(Debug, Subcommand)]
 pub(crate) enum WorkerCommand {
     /// Export the audit log, or selected rooms, to a directory as JSON Lines.
@@ -119,7 +119,6 @@ pub(crate) struct FilesArgs {
     common: WorkerArgs,
 }
 
-/// Runs what was asked for.
 pub(crate) async fn run(command: WorkerCommand) -> Result<Exit> {
     match command {
         WorkerCommand::Export(args) => export::run(*args).await,

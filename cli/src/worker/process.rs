@@ -1,4 +1,4 @@
-//! Runs a worker as a process of its own, with logs, probes and metrics.
+//! Runs a worker as a standalone process, with logs, health probes and metrics.
 
 use std::convert::Infallible;
 
@@ -12,7 +12,7 @@ use hansard_runtime::{Health, Metrics, serve_health, stop_signal};
 use crate::exit::Exit;
 use crate::settings;
 
-/// The connection to the cluster, with a worker's certificate if there is one.
+/// Creates the audit log client, after checking the worker certificate if one is configured.
 pub(super) fn connect(config: RecordConfig, reach: &[String]) -> Result<Record> {
     if let Some(tls) = &config.tls {
         tls.check(Role::Worker).context("bad configuration")?;
@@ -20,7 +20,7 @@ pub(super) fn connect(config: RecordConfig, reach: &[String]) -> Result<Record> 
     Ok(Record::new(config, settings::transport(reach)?)?)
 }
 
-/// Does the work until it fails, or the process is told to stop.
+/// Runs `work` until it fails or the process receives a stop signal.
 pub(super) async fn run<E: Into<anyhow::Error>>(
     name: &str,
     log: &str,

@@ -1,4 +1,5 @@
-//! `hansard worker push`: notifies browsers that have no page open. A node can host it, too.
+//! `hansard worker push`: sends notifications to browsers in which the web client is closed. A node can also host this
+//! worker.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,7 +17,6 @@ use crate::settings;
 use crate::settings::push::{PushSettings, push_config};
 use crate::settings::table::Flags;
 
-/// `hansard worker push`
 #[derive(Debug, Args)]
 pub(crate) struct PushArgs {
     /// A TOML settings file. Its keys are the flag names with underscores, such as vapid_key.
@@ -26,7 +26,7 @@ pub(crate) struct PushArgs {
     flags: Flags<PushSettings>,
 }
 
-/// Sends pushes until it is told to stop.
+/// Sends push notifications until the process receives a stop signal.
 pub(crate) async fn run(args: PushArgs) -> Result<Exit> {
     let settings = settings::load(args.config.as_deref(), &args.flags)?;
     let tls = settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?;
@@ -47,13 +47,13 @@ pub(crate) async fn run(args: PushArgs) -> Result<Exit> {
 /// Builds the push worker that a node hosts, from a file with the settings of `hansard worker push`. The node
 /// supplies the connection to the cluster.
 pub(crate) fn for_node(file: &Path, record: Record, counters: Counters) -> Result<Push> {
-    // The environment and the flags are the node's.
+    // Read only the file, because the environment and the flags belong to the node.
     let settings: PushSettings = settings::load_file(file)?;
     Push::new(push_config(&settings), record, Arc::new(SystemClock), counters)
         .with_context(|| format!("bad configuration: {}", file.display()))
 }
 
-/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
+/// Runs the worker inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
 pub(crate) async fn host(push: Push) {
     loop {
         match push.run().await {

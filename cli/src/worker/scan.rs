@@ -1,4 +1,4 @@
-//! `hansard worker scan`: has a virus scanner check each file that people send. A node can host it, too.
+//! `hansard worker scan`: passes each attached file to a virus scanner. A node can also host this worker.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -22,7 +22,6 @@ use crate::settings;
 use crate::settings::scan::ScanSettings;
 use crate::settings::table::Flags;
 
-/// `hansard worker scan`
 #[derive(Debug, Args)]
 pub(crate) struct ScanArgs {
     /// A TOML settings file. Its keys are the flag names with underscores, such as files_max_bytes.
@@ -32,7 +31,8 @@ pub(crate) struct ScanArgs {
     flags: Flags<ScanSettings>,
 }
 
-/// Has files scanned until it is told to stop. A scanner that would let viruses pass is refused.
+/// Scans files until the process receives a stop signal. Fails if the self-test shows that the scanner would miss
+/// viruses.
 pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
     let settings = settings::load(args.config.as_deref(), &args.flags)?;
     let tls = settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?;
@@ -59,7 +59,7 @@ pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
         None => None,
     };
     let working = async {
-        // Only an unfit scanner is an error here; an unreachable one is waited for.
+        // Only a failed self-test is an error here. If the scanner is unreachable, the worker waits for it.
         if let Err(error @ ProofError::Unfit { .. }) = scanner(&settings.scanner, most)?.prove().await {
             bail!("bad configuration: {error}");
         }
@@ -81,7 +81,8 @@ fn build(name: String, record: Record, place: &str, address: &str, most: u64, co
     Ok(Scan::new(name, record, files, scanner(address, most)?, Arc::new(SystemClock), counters))
 }
 
-/// Builds the worker that a node hosts, if its settings name a scanner. `place` is the store of files, with the record.
+/// Builds the worker that a node hosts, if the node's settings name a scanner. `place` is the file store's location and
+/// the audit log client.
 pub(crate) fn for_node(
     node: &str,
     scanner: &str,
@@ -98,7 +99,7 @@ pub(crate) fn for_node(
     build(format!("scan@{node}"), record.clone(), place, scanner, most, counters.clone()).map(Some)
 }
 
-/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
+/// Runs the worker inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
 pub(crate) async fn host(scan: Scan) {
     loop {
         match scan.run().await {

@@ -1,4 +1,4 @@
-//! `hansard worker search`: keeps a search index. A node can host it, too.
+//! `hansard worker search`: maintains a search index. A node can also host this worker.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use hansard_runtime::{SystemClock, stop_signal};
 use super::RESTART_DELAY;
 use crate::exit::Exit;
 
-/// Runs it alone until it is told to stop.
+/// Runs the worker as a standalone process until it receives a stop signal.
 pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, name: &str, folder: &Path) -> Result<Exit> {
     let _telemetry = telemetry::init(telemetry, "hansard-worker", name)?;
     tokio::select! {
@@ -21,7 +21,7 @@ pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, name: &str,
     Ok(Exit::Ok)
 }
 
-/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
+/// Runs the worker inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
 pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
     loop {
         if let Err(error) = hansard_search::run(record.clone(), &name, &folder, Arc::new(SystemClock)).await {

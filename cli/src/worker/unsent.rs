@@ -1,5 +1,6 @@
-//! Deletes uploads that are in no message. The store's own notes only name candidates: a copied store has notes that
-//! were deleted since, and lacks later ones. So the record decides which files are in messages.
+//! Deletes uploads that belong to no message. The file store's own markers only identify candidates, because a copy of
+//! a store can have markers that were since deleted, and lack newer markers. The audit log therefore decides which
+//! files belong to messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,18 +11,19 @@ use hansard_domain::{FileId, PersonId, ShardId};
 use hansard_files::{Abandoned, Files};
 use hansard_record::{Record, RecordError};
 
-/// Seconds after which an upload that no message has taken is deleted. A message can take one for a day.
+/// The age in seconds after which an upload that no message has claimed is deleted. A message can claim an upload for
+/// one day.
 const UNSENT_S: i64 = 25 * 3_600;
-/// Seconds after which an upload is deleted that a message had taken, if that message never came to be.
+/// The age in seconds after which a claimed upload is deleted, if its message was never committed.
 const REFUSED_S: i64 = 49 * 3_600;
 
-/// What the record says of files.
+/// The audit log queries that decide whether a file belongs to a message.
 pub(super) trait Messages {
     /// See [`Record::surely_us`].
     fn surely_us(&self) -> impl Future<Output = Result<Option<i64>, RecordError>> + Send;
-    /// Files of messages that were held and never said.
+    /// Returns the files of messages that were held for review and never posted.
     fn held(&self) -> impl Future<Output = Result<BTreeSet<FileId>, RecordError>> + Send;
-    /// The messages of a person that have any of these.
+    /// Returns the user's messages that have any of these files attached.
     fn sent(
         &self,
         person: PersonId,
@@ -47,19 +49,22 @@ impl Messages for Record {
     }
 }
 
-/// Goes through the files that the store notes as unsent. One that is in a message is marked as kept. One that waits
-/// for a reviewer is set aside: it may still be released, and a rejected one is kept as long as its text. The rest are
-/// deleted once they are old enough, both by this machine's clock (`now_s`) and by the cluster's time.
+/// Processes the files that the store has marked as unsent. A file that belongs to a message is marked as kept. A file
+/// of a held message is set aside, because the message may still be released, and a rejected message's files are
+/// retained as long as its text. The rest are deleted once they are old enough, both by this machine's clock (`now_s`)
+/// and by the cluster's time.
 pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -> Result<()> {
     let unsaid = files.unsaid().await?;
     if unsaid.is_empty() && files.abandoned(now_s - UNSENT_S).await?.is_empty() {
         return Ok(());
     }
-    // By a clock that is ahead a file would go whose message is just being sent.
+    // Cap the local time at the cluster's time. A clock that is ahead could otherwise delete a file whose message is
+    // still being sent.
     let surely_us = messages.surely_us().await?.context("the trusted cluster time is not available yet")?;
     let now_s = now_s.min(surely_us / 1_000_000);
     let (unsent, in_vain) = (files.abandoned(now_s - UNSENT_S).await?, files.abandoned(now_s - REFUSED_S).await?);
-    // Held files are read before messages, so that a file that is released meanwhile shows in one of the two.
+    // Read the held files before the messages, so that a file that is released in between appears in one of the two
+    // results.
     let held = messages.held().await?;
     let is_held = |of: &Abandoned| held.contains(&FileId::from_bytes(of.file));
     let in_vain: BTreeSet<_> = unsaid.iter().chain(&in_vain).map(|of| of.file).collect();
@@ -98,7 +103,7 @@ mod tests {
     const ANN: [u8; 16] = [0xa1; 16];
     const ROOM: [u8; 16] = [7; 16];
 
-    /// A record with one message, and one that is held.
+    /// An audit log with one posted message and one held message.
     struct FakeRecord {
         sent: Vec<FileId>,
         held: BTreeSet<FileId>,
@@ -134,12 +139,13 @@ mod tests {
     }
 
     // Promise files-stay-whole.
-    /// The bug `note-deletes-file` makes it fail; see docs/contribute/testing.md.
+    /// The seeded bug `note-deletes-file` makes this test fail; see docs/contribute/testing.md.
     #[tokio::test]
-    async fn no_file_of_a_message_goes_by_what_a_copied_store_notes() {
+    async fn sweep_keeps_sent_files_despite_stale_store_markers() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::open(folder.path().to_str().unwrap()).unwrap();
-        // As a copy has them that was made before the message took the second one, and that lacks no deleted object.
+        // Simulate a copy of the store that was made before the message claimed the second file, and that still has
+        // objects that were deleted since.
         let (claimed, unclaimed) = (uploaded(&files).await, uploaded(&files).await);
         let (held, refused, unsent) = (uploaded(&files).await, uploaded(&files).await, uploaded(&files).await);
         for ticket in [&claimed, &held, &refused] {
@@ -156,14 +162,14 @@ mod tests {
             for gone in [&refused, &unsent] {
                 assert!(files.info(gone).await.is_err());
             }
-            assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "nothing keeps anybody from sending more");
+            assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "no abandoned uploads remain to block new uploads");
         }
-        assert_eq!(files.erase(&ROOM, 3).await.unwrap(), 2, "they go with the message");
+        assert_eq!(files.erase(&ROOM, 3).await.unwrap(), 2, "both files are erased with their message");
     }
 
     // Promise files-stay-whole.
     #[tokio::test]
-    async fn no_file_goes_by_the_clock_of_its_keeper_alone() {
+    async fn sweep_keeps_files_when_local_clock_is_ahead() {
         let folder = tempfile::tempdir().unwrap();
         let files = Files::open(folder.path().to_str().unwrap()).unwrap();
         let on_its_way = uploaded(&files).await;

@@ -1,5 +1,5 @@
-//! `hansard worker figures`: anonymous counts of messages by office, department, kind of talk and hour. It is off until
-//! two people allow it for a case.
+//! `hansard worker figures`: reports anonymous message counts by office, department, conversation type and hour. It is
+//! disabled until a scope for a case has been requested and approved by a second user.
 
 mod parts;
 
@@ -26,10 +26,9 @@ use crate::output::progress::with_progress;
 use crate::output::{print, render};
 use crate::settings::worker::WorkerArgs;
 
-/// The worker's name in the record. Figures hand data on, so they are listed as exports are.
+/// The worker's name in the audit log. A report discloses data, so it is listed like an export.
 const WORKER: &str = "export";
 
-/// `worker figures`
 #[derive(Debug, Args)]
 pub(crate) struct FiguresArgs {
     /// The month in UTC, such as 2026-03. It must have ended, because changing counts could reveal who just sent a
@@ -49,7 +48,7 @@ pub(crate) struct FiguresArgs {
     common: WorkerArgs,
 }
 
-/// A month, microseconds UTC.
+/// A calendar month in UTC, as a half-open range of microseconds since the Unix epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Month {
     from_us: i64,
@@ -65,12 +64,12 @@ fn month(text: &str) -> Result<Month, String> {
     Ok(Month { from_us, until_us })
 }
 
-/// Counts a month's messages while the record is read.
+/// Counts a month's messages while the audit log is read.
 struct MonthTally<'a> {
     month: Month,
-    /// People as they were at the month's end, so that a later run gives the same figures.
+    /// The users' profiles at the end of the month, so that a later run gives the same results.
     directory: &'a Directory,
-    /// Direct talks, with their two people.
+    /// The two members of each DM.
     talks: HashMap<RoomId, [PersonId; 2]>,
     messages: HashMap<(PersonId, &'static str, u32), u64>,
 }
@@ -96,7 +95,8 @@ impl MonthTally<'_> {
         *self.messages.entry((writer, self.place(room, header.actor, account), hour)).or_default() += 1;
     }
 
-    /// The kind of talk that a message is in, coarse enough to identify no recipient.
+    /// Returns the type of conversation that a message is in. The types are coarse enough not to identify any
+    /// recipient.
     fn place(&self, room: RoomId, writer: PersonId, own: &Attributes) -> &'static str {
         let Some(pair) = self.talks.get(&room) else { return "rooms" };
         let other = pair.iter().find(|one| **one != writer).and_then(|other| self.directory.account(*other));
@@ -123,7 +123,7 @@ impl MonthTally<'_> {
     }
 }
 
-/// Counts, and prints what may be told.
+/// Counts the month's messages, and prints the counts that are anonymous.
 pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "figures")?;
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_count_by_office_department_place_and_the_hour_of_who_writes() {
+    fn messages_are_counted_by_office_conversation_type_and_local_hour() {
         let month = month("2026-03").unwrap();
         assert!(super::month("2026-13").is_err() && super::month("March").is_err());
         let mut directory = Directory::default();

@@ -1,5 +1,5 @@
-//! Groups counts of messages into parts with at least ten writers each. The parts are disjoint, so that no smaller
-//! group can be derived by subtracting one from another.
+//! Groups message counts into parts with at least ten writers each. The parts are disjoint, so that no smaller group
+//! can be derived by subtracting one part from another.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -8,16 +8,16 @@ use hansard_domain::PersonId;
 /// The dimensions by which messages are grouped, in order.
 pub(super) const DIMENSIONS: [&str; 4] = ["office", "department", "where", "hour"];
 
-/// The fewest writers that a part may have.
+/// The minimum number of writers in a part.
 const PEOPLE: usize = 10;
 
-/// The label of the part into which groups are merged that are too small.
+/// The label of the part into which groups that are too small are merged.
 const OTHERS: &str = "(others)";
 
-/// The label of that part if there is no other.
+/// The label of the merged part if no other part remains.
 const ALL: &str = "(all)";
 
-/// How many messages one person has written with one combination of dimensions.
+/// The number of messages that one user wrote for one combination of dimensions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct WriterCount {
     pub(super) writer: PersonId,
@@ -30,11 +30,13 @@ pub(super) struct WriterCount {
 pub(super) struct Part {
     pub(super) dimensions: Vec<String>,
     pub(super) messages: u64,
-    /// People who wrote them, rounded down to tens: else one could count who has written nothing.
+    /// The number of writers, rounded down to a multiple of ten. An exact number would reveal how many users wrote
+    /// nothing.
     pub(super) people: usize,
 }
 
-/// Divides what was said. Nothing comes of it if all of it is by fewer than ten people.
+/// Divides the counts into anonymous parts. Returns no parts if there are fewer than ten writers in total, or if one of
+/// them wrote more than half of the messages.
 pub(super) fn parts(counts: &[WriterCount]) -> Vec<Part> {
     let (all, mut found) = (Vec::from_iter(counts), Vec::new());
     if is_anonymous(&all) {
@@ -43,7 +45,7 @@ pub(super) fn parts(counts: &[WriterCount]) -> Vec<Part> {
     found
 }
 
-/// How many messages each has written.
+/// Returns the number of messages per writer.
 fn writers(counts: &[&WriterCount]) -> HashMap<PersonId, u64> {
     let mut writers = HashMap::new();
     for one in counts {
@@ -52,15 +54,15 @@ fn writers(counts: &[&WriterCount]) -> HashMap<PersonId, u64> {
     writers
 }
 
-/// Whether a group may be shown: it has enough writers, and none of them wrote more than half of it.
+/// Returns whether a group may be shown: it has enough writers, and none of them wrote more than half of its messages.
 fn is_anonymous(counts: &[&WriterCount]) -> bool {
     let writers = writers(counts);
     let (all, most) = (writers.values().sum::<u64>(), writers.values().max().copied().unwrap_or_default());
     writers.len() >= PEOPLE && most <= all / 2
 }
 
-/// Splits a group by the next dimension. Groups that can't be shown are merged, with the smallest of the others if that
-/// is not enough.
+/// Splits a group by the next dimension. Subgroups that are not anonymous are merged. While the result is still not
+/// anonymous, the smallest remaining subgroup is merged into it too.
 fn divide(counts: &[&WriterCount], dimensions: &mut Vec<String>, found: &mut Vec<Part>) {
     let at = dimensions.len();
     if at == DIMENSIONS.len() {
@@ -99,7 +101,7 @@ mod tests {
 
     // Promise audits-are-scoped.
     #[test]
-    fn no_figure_speaks_of_fewer_than_ten_people_nor_can_it_be_reckoned() {
+    fn groups_below_ten_writers_are_merged_with_others() {
         let boston =
             (0..30).map(|one| counts(one, ["Boston", if one < 27 { "Sales" } else { "Legal" }, "rooms", "09"], 5));
         let denver = (30..43).map(|one| counts(one, ["Denver", "Sales", "rooms", "10"], 5));
@@ -107,25 +109,26 @@ mod tests {
         let all: Vec<WriterCount> = boston.chain(denver).chain(pune).collect();
         let found = parts(&all);
         let told: Vec<_> = found.iter().map(|part| (part.dimensions.join(" "), part.messages, part.people)).collect();
-        // Three people of Pune would be what is missing to the sum: so they are told with Denver. The same with Legal.
+        // Pune's three users could be derived from the total if they were omitted, so they are merged with Denver.
+        // Likewise, Legal is merged with Sales.
         let wanted = [("Boston (all) rooms 09", 150, 30), ("(others) Sales rooms (all)", 80, 10)];
         assert_eq!(told, wanted.map(|(dimensions, messages, people)| (dimensions.to_owned(), messages, people)));
     }
 
     #[test]
-    fn one_who_writes_most_is_hidden_among_others_and_few_are_not_told_of_at_all() {
+    fn dominant_writer_or_too_few_writers_yield_no_parts() {
         let dimensions = ["Boston", "Sales", "rooms", "09"];
         let mut all: Vec<WriterCount> = (0..10).map(|one| counts(one, dimensions, 5)).collect();
         assert_eq!(parts(&all)[0].messages, 50);
         assert_eq!(parts(&all[1..]), []);
         all[0].messages = 500;
-        assert_eq!(parts(&all), [], "that would be what one person wrote");
+        assert_eq!(parts(&all), [], "the count would reveal how much one user wrote");
     }
 
     // Promise audits-are-scoped.
     #[test]
-    fn every_part_is_large_enough_and_all_of_them_are_everything() {
-        // Numbers that look drawn, and are the same each time.
+    fn parts_have_enough_writers_and_sum_to_total() {
+        // A pseudo-random number generator with a fixed seed.
         let mut seed = 7_u64;
         let mut draw = |below: u64| {
             seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);

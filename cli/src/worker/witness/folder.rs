@@ -1,4 +1,4 @@
-//! Keeps a witness's hashes and checkpoints in a folder or bucket, laid out as <https://c2sp.org/tlog-tiles> says.
+//! Stores a witness's hashes and checkpoints in a directory or bucket, in the layout of <https://c2sp.org/tlog-tiles>.
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -67,7 +67,7 @@ fn place_of(origin: &Origin) -> String {
     format!("{}/{}", origin.cluster, origin.shard)
 }
 
-/// The bundle of the entries with these leaves.
+/// Builds the entry bundle for these leaf hashes. Fails if the entries do not match the hashes.
 async fn entries(record: &Record, shard: ShardId, first: u64, leaves: &[Hash]) -> Result<Vec<u8>> {
     let (mut follow, mut bundle, mut rest) = (record.follow(shard, first), Vec::new(), leaves);
     while !rest.is_empty() {

@@ -1,5 +1,5 @@
-//! `hansard worker witness`: keeps the records' hashes and checkpoints where the cluster's administrators can't change
-//! them.
+//! `hansard worker witness`: stores the audit log's hashes and checkpoints where the cluster's administrators cannot
+//! change them.
 
 mod folder;
 mod room;
@@ -26,10 +26,9 @@ use crate::output::print;
 use crate::settings::worker::WorkerArgs;
 use crate::verify::{consistency_proof, read_ledger};
 
-/// How often `--once` polls a record that is shorter than it was.
+/// How often `--once` polls while a shard's audit log is shorter than its witnessed size.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// `worker witness`
 #[derive(Debug, Args)]
 pub(crate) struct WitnessArgs {
     /// The destination: a directory, or a bucket such as s3://BUCKET/PREFIX?region=eu-central-1. Prefer a bucket that
@@ -52,7 +51,7 @@ pub(crate) struct WitnessArgs {
     other: ConnectArgs,
 }
 
-/// Runs it.
+/// Witnesses new checkpoints until the process receives a stop signal, or only once with `--once`.
 pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "witness")?;
@@ -91,26 +90,26 @@ fn refused(error: &Refused) -> anyhow::Error {
     Failure::refused(format!("{error}. The checkpoint was rejected")).into()
 }
 
-/// Where a witness keeps what it has accepted.
+/// The place where a witness stores the checkpoints that it has accepted.
 enum Destination {
     Folder(Folder),
     Room(Room),
 }
 
-/// A record's growth since the last round, verified against what the witness had.
+/// The growth of a shard's audit log since the last round, verified against the witness's previous checkpoint.
 struct Extension<'a> {
     origin: Origin,
-    /// Entries that it had before.
+    /// The previous number of entries.
     old: u64,
-    /// Entries that it has.
+    /// The current number of entries.
     size: u64,
     keys: &'a [Verifier],
-    /// The checkpoint as it was signed.
+    /// The signed checkpoint.
     note: &'a str,
 }
 
 impl Destination {
-    /// What is known of a record.
+    /// Returns the checkpoints and keys that are already stored for a shard's audit log.
     async fn known(&self, origin: &Origin) -> Result<History> {
         match self {
             Self::Folder(folder) => folder.known(origin).await,
@@ -129,16 +128,16 @@ impl Destination {
 struct Witness {
     destination: Destination,
     record: Record,
-    /// Records that are shorter than what was witnessed of them, and since when.
+    /// The shards whose audit log is shorter than its witnessed size, and the time when that was first seen.
     behind: BTreeMap<ShardId, Instant>,
 }
 
 impl Witness {
-    /// Takes over what is new of each record; how many entries it has then.
+    /// Stores the new checkpoint of each shard. Returns the number of witnessed entries per shard.
     async fn round(&mut self, silences: &mut Silences) -> Result<BTreeMap<ShardId, u64>> {
         let (ledger, mut kept) = (read_ledger(&self.record).await?, BTreeMap::new());
         let mut shards: BTreeSet<ShardId> = self.record.shards().await?.into_iter().collect();
-        // Shards never end, so one that the cluster leaves out of its list is still checked.
+        // Shards are never removed, so also check any shard that the cluster omits from its list.
         shards.extend(ledger.shards());
         for shard in shards {
             let entries = self.record.size(shard).await?;
@@ -162,7 +161,8 @@ impl Witness {
         let keys = &ledger.voters(shard);
         let old = history.newest(&origin).map_or(0, |before| before.size);
         if old > size {
-            // This happens briefly after a change of leader. It lasts if the cluster was put back to an earlier state.
+            // This happens briefly after a change of leader. It persists if the cluster was rolled back to an earlier
+            // state.
             let since = *self.behind.entry(shard).or_insert_with(Instant::now);
             return match history.accept(note, keys, &[]) {
                 Err(error) if since.elapsed() >= self.record.patience() => Err(refused(&error)),
@@ -173,7 +173,7 @@ impl Witness {
         match history.accept(note, keys, &consistency_proof(&self.record, shard, old, size).await?) {
             Ok(Accepted::Grown(0)) => return Ok(size),
             Ok(_) => {}
-            // The keys have changed; the next round reads the new ones.
+            // The signing keys have changed. The next round reads the new keys.
             Err(Refused::Unsigned { .. }) if old > 0 => return Ok(old),
             Err(error) => return Err(refused(&error)),
         }

@@ -1,4 +1,4 @@
-//! Keeps a witness's checkpoints as messages in a room of another cluster, whose own record then proves them.
+//! Stores a witness's checkpoints as messages in a room of another cluster, whose own audit log then proves them.
 
 use anyhow::Result;
 use hansard_client::Client;
@@ -8,26 +8,25 @@ use super::Extension;
 use crate::lookup::rooms::room_id;
 use crate::verify::learn;
 
-/// The most events that a page may hold.
+/// The maximum number of events in one page.
 const PAGE: i32 = 1_000;
 
 pub(super) struct Room {
     client: Client,
-    /// Its id.
     id: String,
-    /// What is there by now.
+    /// The checkpoints and keys that have been posted so far.
     posted: History,
 }
 
 impl Room {
-    /// Goes on after what the same account has posted there before.
+    /// Opens the room, and loads the checkpoints and keys that this account has already posted there.
     pub(super) async fn open(client: Client, room: &str) -> Result<Self> {
         let id = room_id(&client, room).await?;
         let (me, mut posted, mut after) = (client.person(), History::default(), 0);
         loop {
             let page = client.history(&id, after, 0, PAGE).await?;
             for message in page.events.iter().filter(|event| event.kind == "message" && event.sender == me) {
-                // It may have posted something else, too.
+                // Ignore parse errors, because the account may also have posted other messages.
                 let _ = learn(&message.text, &mut posted);
             }
             if page.to_seq <= after || page.to_seq >= page.head_seq {

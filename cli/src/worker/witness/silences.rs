@@ -1,25 +1,26 @@
-//! Notices shards that have stopped showing checkpoints, and logs each silence once.
+//! Detects shards that have stopped providing new checkpoints, and logs each stall once.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use hansard_domain::ShardId;
 
-/// Shards that show no checkpoint of what their records have.
+/// Tracks the shards whose latest checkpoint does not cover all their entries.
 pub(super) struct Silences {
-    /// How long nodes may take to sign. Zero is for `--once`, which can't wait, and accepts any checkpoint.
+    /// How long nodes may take to sign a checkpoint. It is zero for `--once`, which cannot wait and so accepts any
+    /// checkpoint.
     patience: Duration,
     owed: BTreeMap<ShardId, Owed>,
 }
 
-/// Entries that a checkpoint has yet to cover.
+/// A shard's entries that no checkpoint covers yet.
 struct Owed {
     entries: u64,
     since: Instant,
     is_logged: bool,
 }
 
-/// What there is to be said of a shard.
+/// A change in a shard's state that must be logged.
 #[derive(Debug, PartialEq, Eq)]
 enum News {
     IsSilent,
@@ -31,7 +32,8 @@ impl Silences {
         Self { patience, owed: BTreeMap::new() }
     }
 
-    /// Says in the log when a silence begins, and when it ends. `entries`: those that the record had before its checkpoint was asked for.
+    /// Logs when a stall begins and when it ends. `covered` is the size of the shard's checkpoint, and `entries` is the
+    /// size of its audit log before that checkpoint was requested.
     pub(super) fn observe(&mut self, shard: ShardId, covered: u64, entries: u64) {
         match self.news(shard, covered, entries, Instant::now()) {
             Some(News::IsSilent) => tracing::error!(
@@ -71,13 +73,13 @@ mod tests {
 
     // Promise tampering-is-found.
     #[test]
-    fn a_silence_is_told_once_and_so_is_its_end() {
+    fn stall_and_recovery_are_each_reported_once() {
         let (begun, patience) = (Instant::now(), Duration::from_secs(60));
         let mut silences = Silences::new(patience);
         let mut at =
             |second, covered, entries| silences.news(SHARD, covered, entries, begun + Duration::from_secs(second));
         for round in 0..20 {
-            assert_eq!(at(round * 10, round * 5, round * 5 + 2), None, "nodes sign what is new a moment later");
+            assert_eq!(at(round * 10, round * 5, round * 5 + 2), None, "a short delay in signing new entries is not a stall");
         }
         assert_eq!(at(200, 97, 110), None);
         assert_eq!(at(250, 97, 120), None);
@@ -88,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn who_looks_once_expects_a_checkpoint_of_whatever_has_entries() {
+    fn once_mode_reports_only_nonempty_shard_without_checkpoint() {
         let news = |covered, entries| {
             let mut silences = Silences::new(Duration::ZERO);
             silences.news(SHARD, covered, entries, Instant::now())
