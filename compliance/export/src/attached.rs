@@ -12,13 +12,14 @@ use crate::error::Result;
 use crate::folder::Folder;
 use crate::{lines_of, sums};
 
-/// Where they are in the export's folder.
+/// The directory of the attachments within an export.
 pub const FOLDER: &str = "files";
 
-/// Of a shard's messages, by index: which of their files lie in the folder. Those are clean, and all others count as waiting.
+/// The attachments present in the export, by message index within a shard. A present file is marked as clean, and any
+/// other as waiting.
 pub type Present = BTreeMap<u64, FileStates>;
 
-/// What matters here of a line that speaks of files; others have no such content.
+/// The relevant fields of a line that has attachments. Other lines fail to parse as this type.
 #[derive(Deserialize)]
 pub struct Message {
     pub index: u64,
@@ -33,19 +34,20 @@ struct MessageFiles {
 }
 
 impl Message {
-    /// Its files, each with its place in it, from 1 on.
+    /// Returns the message's files, each with its 1-based position.
     pub fn files(&self) -> impl Iterator<Item = (File, usize)> {
         file::files(&self.content.files).unwrap_or_default().into_iter().zip(1..)
     }
 
-    /// Notes that the file at this place lies in the folder.
+    /// Records that the file at `position` is present in the export.
     pub fn note(&self, place: usize, present: &mut Present) {
         let files = present.entry(self.index).or_default();
         *files = files.with(place, FileState::Clean);
     }
 }
 
-/// Which files of a shard's messages lie in an export's folder; and which of them are not what their messages came with.
+/// Returns the attachments of a shard that are present in an export, and a finding for each file whose hash differs
+/// from its message.
 pub fn there(folder: &Path, shard: ShardId) -> Result<(Present, Vec<String>)> {
     let (mut present, mut wrong) = (Present::new(), Vec::new());
     for message in messages(folder.into(), shard)? {
@@ -65,14 +67,14 @@ pub fn there(folder: &Path, shard: ShardId) -> Result<(Present, Vec<String>)> {
     Ok((present, wrong))
 }
 
-/// The messages of a shard's lines that came with files.
+/// Returns a shard's exported messages that have attachments.
 pub fn messages(folder: Folder<'_>, shard: ShardId) -> Result<impl Iterator<Item = Result<Message>> + use<>> {
     let message = |line: Result<String>| line.map(|line| serde_json::from_str::<Message>(&line).ok()).transpose();
     Ok(folder.lines(&lines_of(shard))?.filter_map(message))
 }
 
-/// Where a file lies in the export's folder. Of the name that somebody has chosen this has no more than the ending, by which programs for it are
-/// found.
+/// Returns an attachment's path within the export. Only the extension of the user-chosen name is kept, so that the
+/// right application opens the file.
 pub fn place_of(room: &str, seq: u64, place: usize, name: &str) -> String {
     let ending = name.rsplit_once('.').map_or("", |(_, ending)| ending);
     let plain = (1..=8).contains(&ending.len()) && ending.bytes().all(|byte| byte.is_ascii_alphanumeric());
@@ -85,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_a_files_name_its_ending_is_taken_and_no_path() {
+    fn attachment_path_keeps_only_safe_extension() {
         for (name, stored) in [
             ("plan.PDF", "files/05/000000417-2.pdf"),
             ("plan", "files/05/000000417-2"),

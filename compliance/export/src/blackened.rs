@@ -1,5 +1,5 @@
-//! Blacks out passages when a collection is handed over, and puts the ground for withholding each in its place. The
-//! export's lines omit them, and all other formats are derived from the lines. The record itself keeps them.
+//! Masks passages in an exported collection, replacing each with the ground for withholding it. The export's lines omit
+//! the passages, and all other formats are derived from the lines. The audit log is not changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -12,13 +12,13 @@ use unicode_normalization::char::{canonical_combining_class, decompose_canonical
 
 use crate::mask_table::{self, Row, SEPARATORS};
 
-/// Bytes of a ground: it stands in names of files, too.
+/// The maximum length of a ground in bytes. It is short because it also appears in file names.
 const LONGEST: usize = 80;
 
-/// Places that are named where a passage stands elsewhere, too.
+/// The maximum number of unmasked occurrences of masked passages to list.
 const NAMED: usize = 10;
 
-/// How much of a message is blacked out.
+/// The part of a message that is masked.
 enum Extent {
     All,
     Text(String),
@@ -31,21 +31,22 @@ struct Passage {
     ground: String,
 }
 
-/// The passages to black out, by room and message.
+/// The passages to mask, by room and seq.
 pub struct Blackened(BTreeMap<(RoomId, u64), Vec<Passage>>);
 
-/// What is left of an entry.
+/// An entry's content after masking.
 pub struct Remainder {
     pub content: Content,
-    /// On what grounds the rest is kept back.
+    /// The grounds on which the masked parts are withheld.
     pub grounds: Vec<String>,
 }
 
 impl Blackened {
-    /// Reads a mask table in CSV for these entries.
+    /// Parses a CSV mask table, and checks it against `entries`.
     ///
     /// # Errors
-    /// A row is invalid or does not match the entries. The message says which, and how to correct it.
+    /// Fails if a row is invalid or does not match the entries. The message names the row, and explains how to correct
+    /// it.
     pub fn of_text(text: &str, entries: &[&RecordEntry]) -> Result<Self, String> {
         let mut found = Self(BTreeMap::new());
         for row in mask_table::parse(text)? {
@@ -55,7 +56,7 @@ impl Blackened {
         Ok(found)
     }
 
-    /// What is left of an entry; none: all of it.
+    /// Returns the entry's masked content, or `None` if nothing in it is masked.
     pub fn left(&self, entry: &RecordEntry) -> Option<Remainder> {
         let passages = self.0.get(&message_of(&entry.header)?)?;
         let (mut content, mut grounds) = (said(entry)?, BTreeSet::new());
@@ -75,7 +76,7 @@ impl Blackened {
             return None;
         }
         content.files = (!files.is_empty()).then(|| files_text(&files));
-        // Whom it mentions may be what is kept back.
+        // Mentions could reveal a masked name.
         (content.mentions, content.groups) = (None, None);
         Some(Remainder { content, grounds: grounds.into_iter().collect() })
     }
@@ -100,7 +101,7 @@ impl Blackened {
         message_of(&entry.header).and_then(|message| self.0.get(&message)).map_or(&[], Vec::as_slice)
     }
 
-    /// Where else passages stand that are kept back, in whatever letters: in other messages, or among `names`.
+    /// Lists where masked passages still appear unmasked, ignoring case: in other messages, or in `names`.
     pub fn elsewhere<'a>(&self, entries: &[&RecordEntry], names: impl Iterator<Item = &'a str>) -> Option<String> {
         let fold = |text: &str| normalised(&text.to_lowercase()).into_iter().map(|(c, _)| c).collect::<String>();
         let texts = self.0.values().flatten().filter_map(|passage| match &passage.what {
@@ -109,7 +110,7 @@ impl Blackened {
         });
         let texts: Vec<String> = texts.collect();
         let texts: BTreeSet<_> = texts.iter().flat_map(|text| forms(text)).collect();
-        // An entirely masked text may be as short as "ok", so only exact copies of it count.
+        // An entirely masked text may be as short as "ok", so only exact copies count.
         let mut entire = BTreeSet::<String>::new();
         for entry in entries {
             if self.passages(entry).iter().any(|passage| matches!(passage.what, Extent::All)) {
@@ -142,25 +143,26 @@ pub fn is_maskable(kind: Kind) -> bool {
     kind.is_erasable() || matches!(kind, Kind::Erased | Kind::Closed | Kind::OwnerNamed)
 }
 
-/// The non-empty texts and file names that a user wrote.
+/// Returns the non-empty texts and file names that a user wrote.
 fn texts_of(content: &Content) -> Vec<String> {
     let names = content.attached().into_iter().map(|file| file.name);
     content.typed().map(str::to_owned).chain(names).filter(|text| !text.is_empty()).collect()
 }
 
-/// The entry whose masks apply: the message for an edit or a deletion, and otherwise the entry itself.
+/// Returns the room and seq whose masks apply: the target message for an edit or a deletion, and otherwise the entry
+/// itself.
 fn message_of(header: &Header) -> Option<(RoomId, u64)> {
     let changes = matches!(header.kind, Kind::Edit | Kind::Redaction);
     let seq = if changes { header.target } else { header.seq.filter(|_| is_maskable(header.kind)) };
     header.room.zip(seq)
 }
 
-/// What an entry says, if it has not gone.
+/// Decodes an entry's content, unless it was erased.
 fn said(entry: &RecordEntry) -> Option<Content> {
     Content::decode(&entry.content()?).ok()
 }
 
-/// What a row says, and of which message.
+/// Validates a row, and returns its message and the passage to mask.
 fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passage), String> {
     let Row { room, seq, passage: text, file, ground, .. } = row;
     let place: (RoomId, u64) = match (room.parse(), integer(seq).parse()) {
@@ -209,7 +211,7 @@ fn passage(row: &Row, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passag
     Ok((message, Passage { what, ground: ground.clone() }))
 }
 
-/// Removes the fraction that some programs add to integers. `1.000` stays, because it may mean a thousand.
+/// Removes the `.0` that some spreadsheet programs add to integers. `1.000` is kept, because it may mean a thousand.
 fn integer(cell: &str) -> &str {
     cell.strip_suffix(".0").unwrap_or(cell)
 }
@@ -243,7 +245,8 @@ fn normalised(text: &str) -> Vec<(char, Range<usize>)> {
     chars
 }
 
-/// The byte ranges at which a passage occurs in a text or its variants, regardless of Unicode normalisation and line endings.
+/// Returns the byte ranges at which a passage occurs in a text or its variants, regardless of Unicode normalisation and
+/// line endings.
 fn occurrences(text: &str, passage: &str) -> Vec<Range<usize>> {
     let (text, mut passage) = (normalised(text), normalised(passage));
     let mut found = exact_occurrences(&text, &passage);
@@ -271,7 +274,7 @@ fn mark(grounds: &BTreeSet<&str>) -> String {
     format!("[masked: {}]", Vec::from_iter(grounds.iter().copied()).join(", "))
 }
 
-/// A text with marks in the place of what is kept back.
+/// Replaces each passage in `text` with a marker, and adds the grounds used to `grounds`.
 fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> String {
     let mut found: Vec<(Range<usize>, BTreeSet<&str>)> = Vec::new();
     for Passage { what, ground } in passages {
@@ -292,7 +295,7 @@ fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> S
         found.extend(places.into_iter().map(|place| (place, BTreeSet::from([ground.as_str()]))));
     }
     found.sort_by_key(|(place, _)| (place.start, place.end));
-    // Passages may overlap: then one mark stands for them.
+    // Overlapping passages share one marker.
     let mut marks: Vec<(Range<usize>, BTreeSet<&str>)> = Vec::new();
     for (place, why) in found {
         match marks.last_mut() {
@@ -313,7 +316,7 @@ fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> S
     out + &text[at..]
 }
 
-/// Takes out of a message's line what is kept back of a file. Of one that is kept back as a whole nothing is left but that it was there.
+/// Masks an attachment's metadata. If the entire file is masked, only the fact that it existed remains.
 fn black_out(file: &mut File, place: usize, passages: &[Passage], grounds: &mut BTreeSet<String>) {
     let all = passages.iter().filter(|passage| match passage.what {
         Extent::All => true,
@@ -333,7 +336,7 @@ fn black_out(file: &mut File, place: usize, passages: &[Passage], grounds: &mut 
     }
 }
 
-/// Whether a message's line has nothing of a file but that it was there.
+/// Whether an attachment is entirely masked.
 pub fn is_black(file: &File) -> bool {
     file.key == FileKey::default()
 }

@@ -7,44 +7,42 @@ use hansard_domain::IdError;
 
 pub(crate) type Result<T, E = ExportError> = std::result::Result<T, E>;
 
-/// Why an export was not written, or cannot be read.
+/// An error in writing or reading an export.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
-    /// It can't be done as it was asked for: why, and what to do.
+    /// The export cannot be made as requested. The message gives the reason and the remedy.
     #[error("{0}")]
     Refused(String),
-    /// What was to be exported is not on the record.
+    /// The requested data is not in the audit log.
     #[error("{0}")]
     NotFound(String),
-    /// No checkpoint covers what was to be exported.
+    /// No signed checkpoint covers the requested entries.
     #[error("no signed checkpoint covers these entries yet; try again, or see the alert HansardCheckpointsBehind")]
     Unsigned,
-    /// The cluster's answer makes no sense to this release.
+    /// This release cannot decode the cluster's response.
     #[error("{0}; use the same release as the cluster, or report a bug")]
     Unreadable(String),
-    /// Something failed on the way.
+    /// An operation failed.
     #[error("{doing}")]
     Failed {
-        /// What was being done.
+        /// A description of the operation.
         doing: String,
-        /// Why it failed.
         source: Box<dyn Error + Send + Sync>,
     },
-    /// A file can't be read or written.
     #[error(transparent)]
     Io(#[from] io::Error),
-    /// A line is no JSON.
+    /// A line is not valid JSON.
     #[error(transparent)]
     Json(#[from] serde_json::Error),
-    /// A page can't be put into words.
+    /// Formatting a page failed.
     #[error(transparent)]
     Text(#[from] fmt::Error),
-    /// The manifest names a shard by something that is no id.
+    /// The manifest contains an invalid shard id.
     #[error(transparent)]
     Id(#[from] IdError),
 }
 
-/// Adds to an error what was being done.
+/// Adds a description of the failed operation to an error.
 pub(crate) trait ErrorContext<T> {
     fn doing(self, what: impl FnOnce() -> String) -> Result<T>;
 }

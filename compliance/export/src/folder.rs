@@ -10,22 +10,21 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use crate::error::{ErrorContext, Result};
 use crate::zip::{Archive, crc32};
 
-/// Bytes that are read from a disk at once.
+/// The size of the read buffer.
 const PIECE: usize = 64 << 10;
 
-/// Files that an archive has room for.
+/// The maximum number of files in a ZIP archive.
 const MOST_FILES: usize = u16::MAX as usize;
 
 /// Where the files of an export are: on disk or in memory.
 #[derive(Clone, Copy)]
 pub enum Folder<'a> {
-    /// This folder of a disk.
     Disk(&'a Path),
-    /// To be handed on as an archive.
+    /// Files in memory, to be returned as an archive.
     Memory(&'a Memory),
 }
 
-/// Files in memory, up to a bound.
+/// An in-memory set of files with a size limit.
 pub struct Memory {
     most_bytes: usize,
     held: Mutex<MemoryContents>,
@@ -34,12 +33,12 @@ pub struct Memory {
 #[derive(Default)]
 struct MemoryContents {
     files: BTreeMap<String, Vec<u8>>,
-    /// All that was written.
+    /// The total number of bytes written.
     bytes: usize,
     is_full: bool,
 }
 
-/// A file that is written piece by piece. What goes wrong says where, and what to do.
+/// A file being written. Its errors include the path and a remedy.
 pub struct Writer<'a>(Target<'a>);
 
 enum Target<'a> {
@@ -60,7 +59,7 @@ impl<'a> From<&'a PathBuf> for Folder<'a> {
 }
 
 impl<'a> Folder<'a> {
-    /// A file as errors name it.
+    /// Returns a file's path for use in error messages.
     pub(crate) fn shown(self, name: &str) -> String {
         match self {
             Self::Disk(folder) => folder.join(name).display().to_string(),
@@ -93,12 +92,12 @@ impl<'a> Folder<'a> {
         Ok(self.open(name)?.lines().map(move |line| line.doing(|| format!("cannot read {shown}"))))
     }
 
-    /// Begins a file anew.
+    /// Creates a file, or truncates it if it exists.
     pub(crate) fn create(self, name: &str) -> Result<Writer<'a>> {
         self.writer(name, false)
     }
 
-    /// Goes on with a file, or begins it.
+    /// Opens a file for appending, and creates it if necessary.
     pub(crate) fn append(self, name: &str) -> Result<Writer<'a>> {
         self.writer(name, true)
     }
@@ -123,7 +122,7 @@ impl<'a> Folder<'a> {
         }))
     }
 
-    /// Writes a whole file, durably.
+    /// Writes an entire file, and syncs it to disk.
     pub fn put(self, name: &str, bytes: &[u8]) -> Result<()> {
         let mut file = self.create(name)?;
         file.write_all(bytes)?;
@@ -138,7 +137,7 @@ impl<'a> Folder<'a> {
         Ok(())
     }
 
-    /// Makes a folder in it, without what an earlier run has left there.
+    /// Creates a subdirectory, and removes any files that an earlier run left in it.
     pub(crate) fn make_empty(self, name: &str) -> Result<()> {
         let Self::Disk(folder) = self else { return Ok(()) };
         match fs::remove_dir_all(folder.join(name)) {
@@ -147,7 +146,7 @@ impl<'a> Folder<'a> {
         }
     }
 
-    /// Whether anything is in it.
+    /// Whether the folder is not empty.
     pub(crate) fn is_used(self) -> bool {
         match self {
             Self::Disk(folder) => fs::read_dir(folder).is_ok_and(|mut inside| inside.next().is_some()),
@@ -157,17 +156,16 @@ impl<'a> Folder<'a> {
 }
 
 impl Memory {
-    /// Empty, with room for so many bytes.
     pub fn new(most_bytes: u32) -> Self {
         Self { most_bytes: most_bytes as usize, held: Mutex::default() }
     }
 
-    /// Whether something was refused as there was no room for it.
+    /// Whether a write was refused because a limit was reached.
     pub fn is_full(&self) -> bool {
         self.held().is_full
     }
 
-    /// All files as a ZIP archive, in a folder of this name.
+    /// Returns all files as a ZIP archive, under a directory called `folder`.
     pub fn into_archive(self, folder: &str) -> Result<Vec<u8>> {
         let mut archive = Archive::new(Vec::new());
         for (name, bytes) in self.held.into_inner().unwrap_or_else(PoisonError::into_inner).files {
@@ -176,7 +174,7 @@ impl Memory {
         Ok(archive.finish()?)
     }
 
-    /// Those of all files, in order.
+    /// Returns the sorted names of all files.
     pub(crate) fn names(&self) -> Vec<String> {
         self.held().files.keys().cloned().collect()
     }
@@ -198,7 +196,7 @@ impl Memory {
 }
 
 impl Writer<'_> {
-    /// Returns once all is where a power cut leaves it.
+    /// Flushes the file, and syncs it to disk.
     pub(crate) fn sync(mut self) -> io::Result<()> {
         self.flush()?;
         match &self.0 {
@@ -236,7 +234,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_and_memory_hold_the_same() {
+    fn disk_and_memory_folders_behave_alike() {
         let (disk, memory) = (tempfile::tempdir().unwrap(), Memory::new(100));
         for folder in [Folder::Disk(disk.path()), Folder::Memory(&memory)] {
             assert!(!folder.is_used() && folder.open("html/a").is_err());
@@ -251,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn memory_takes_no_more_than_its_bound() {
+    fn memory_folder_enforces_size_limit() {
         let memory = Memory::new(5);
         Folder::Memory(&memory).put("a", b"12345").unwrap();
         assert!(!memory.is_full());

@@ -1,5 +1,5 @@
 //! `unsaid.jsonl`: messages that were held for review and are still waiting, or were rejected. They never reached a
-//! room, so no entry of the record contains them.
+//! room, so no audit log entry contains them.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,6 @@ use crate::error::Result;
 use crate::folder::Folder;
 use crate::line::time;
 
-/// Its name in the export's folder.
 const NAME: &str = "unsaid.jsonl";
 
 /// A line of `unsaid.jsonl`.
@@ -19,7 +18,7 @@ pub(crate) struct HeldMessage {
     pub(crate) written: String,
     room: String,
     kind: String,
-    /// "waits" for a reviewer, or "rejected".
+    /// `waits` (for a reviewer) or `rejected`.
     pub(crate) state: String,
     pub(crate) content: BTreeMap<String, String>,
 }
@@ -37,7 +36,7 @@ impl HeldMessage {
     }
 }
 
-/// Writes it.
+/// Writes `unsaid.jsonl`.
 pub fn write<'a>(folder: impl Into<Folder<'a>>, items: &[ReviewItem]) -> Result<()> {
     let mut lines = Vec::new();
     for item in items {
@@ -47,7 +46,7 @@ pub fn write<'a>(folder: impl Into<Folder<'a>>, items: &[ReviewItem]) -> Result<
     folder.into().put(NAME, &lines)
 }
 
-/// What an export has of it.
+/// Reads an export's held messages. Returns an empty list if the file is absent.
 pub(crate) fn read(folder: Folder<'_>) -> Result<Vec<HeldMessage>> {
     if !folder.has(NAME) {
         return Ok(Vec::new());
@@ -62,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_never_said_is_read_as_it_was_written() {
+    fn held_messages_round_trip() {
         let item = ReviewItem {
             why: ReviewReason::Held,
             action: Action::SendMessage { room: RoomId::from_bytes([1; 16]) },

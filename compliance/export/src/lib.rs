@@ -6,7 +6,7 @@
 //! |---|---|
 //! | [`line`](mod@line) | an entry as a line of JSON; all other formats are derived from these |
 //! | [`proofs`], [`sums`], [`Manifest`] | the proofs, checksums and counts of the lines |
-//! | [`people`], [`members`] | the names behind the ids, and who could read what |
+//! | [`people`], [`members`] | users' names, and room membership periods |
 //! | [`formats`] | e-mails, pages and RSMF |
 //! | [`collection`] | all of the above for an auditor, using the ordinary client calls |
 
@@ -35,12 +35,12 @@ pub use self::error::ExportError;
 pub use self::folder::{Folder, Memory, Writer};
 pub use self::manifest::{LAYOUT, Manifest, Part, RELEASE};
 
-/// What the file with a shard's entries is called.
+/// Returns the name of the file with a shard's entries.
 fn lines_of(shard: ShardId) -> String {
     format!("{shard}.jsonl")
 }
 
-/// Where a shard's entries are.
+/// Returns the path of the file with a shard's entries.
 pub fn file_of(folder: &Path, shard: ShardId) -> PathBuf {
     folder.join(lines_of(shard))
 }

@@ -50,19 +50,19 @@ struct Line<'a> {
     state: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     changed_by_seq: Option<u64>,
-    /// On what grounds parts of its content are kept back. The commitment is that of all of it.
+    /// The grounds on which parts of the content are masked. The commitment covers the unmasked content.
     #[serde(skip_serializing_if = "<[String]>::is_empty")]
     blackened: &'a [String],
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     content: BTreeMap<&'a str, &'a str>,
-    /// Content that is no text: what the cluster says of itself.
+    /// Binary content, such as that of the entries of `meta`.
     #[serde(skip_serializing_if = "Option::is_none")]
     content_hex: Option<String>,
     /// The user-written text in `content_hex`, for keyword searches.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     content_text: Vec<String>,
     leaf: String,
-    /// With it, and what follows, the leaf can be computed again.
+    /// Together with the salt or the commitment, this lets a verifier recompute the leaf hash.
     kind_number: u16,
     #[serde(skip_serializing_if = "Option::is_none")]
     salt: Option<String>,
@@ -80,7 +80,8 @@ struct Refused {
     reason_number: u16,
 }
 
-/// Appends a line for each entry that is wanted. What can't be read is an error: an export without it would not be complete.
+/// Appends a line for each selected entry. An unreadable entry is an error, since the export would be incomplete
+/// without it.
 pub fn write_all(
     entries: &[RecordEntry],
     wants: impl Fn(&RecordEntry) -> bool,
@@ -90,7 +91,7 @@ pub fn write_all(
     write_left(&wanted, |_| None, out)
 }
 
-/// Appends a line for each entry, with what is left of those of which something is kept back.
+/// Appends a line for each entry. `mask` returns the masked content of an entry, if any.
 pub fn write_left(
     entries: &[&RecordEntry],
     left: impl Fn(&RecordEntry) -> Option<Remainder>,
@@ -126,7 +127,7 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
         reason_number: refused.reason,
     });
     let (salt, commitment) = match &entry.body {
-        // By the salt whoever guesses what is kept back would know that they are right.
+        // Omit the salt, since it would let anyone confirm a guess of the masked text.
         body if !blackened.is_empty() => (None, Some(HEXLOWER.encode(&body.commitment().0))),
         Body::Kept { salt, .. } => (Some(HEXLOWER.encode(&salt.0)), None),
         Body::Erased(commitment) => (None, Some(HEXLOWER.encode(&commitment.0))),
@@ -179,12 +180,13 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
     Ok(())
 }
 
-/// The kind that determines the layout of an entry's content. A refusal has the content of the refused action.
+/// Returns the kind that determines the layout of an entry's content. A refusal has the content of the refused action.
 pub fn content_kind(header: &Header) -> Option<Kind> {
     header.refused.map_or(Some(header.kind), |refused| Kind::from_number(refused.action))
 }
 
-/// The user-written text in an entry of `meta`. Verifiers recompute it, so it must not change for existing entries.
+/// Returns the user-written text in an entry of `meta`. Verifiers recompute it, so it must not change for existing
+/// entries.
 pub fn content_text(header: &Header, content: &[u8]) -> Vec<String> {
     use Attribute::{AbsenceAnswer, AbsenceNote, Name, Office, TimeZone, Title};
     let kind = content_kind(header).filter(|_| header.shard == ShardId::META);
@@ -240,11 +242,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_reads_exports_by_the_documentation_knows_each_value() {
+    fn docs_and_python_verifier_list_every_content_field() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let read = |path: &str| fs::read_to_string(root.join(path)).unwrap();
         let (page, reader) = (read("docs/comply/entry-format.md"), read("tests/reader/export.py"));
-        // Content that is one empty value can be read if there is a value with this number.
+        // A field number is in use if content with only that field, left empty, can be decoded.
         let values = (1..=u8::MAX).filter_map(|number| {
             let content = Content::decode(&[number, 0]).ok()?;
             let (name, _) = content.named().next()?;

@@ -1,4 +1,4 @@
-//! The manifest of an export. It is counted from the export's files, so that a recipient can repeat the count.
+//! The manifest of an export. Its counts are computed from the export's files, so that a recipient can recompute them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -16,61 +16,62 @@ use crate::{lines_of, sums};
 
 pub(crate) const NAME: &str = "manifest.json";
 
-/// The release that writes it.
+/// The release of this program.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
 /// The version of the derived files and member lists that this program writes.
 pub const LAYOUT: u32 = 1;
 
-/// In most lines, and in none that says who is in a room.
+/// Identifies message lines. They are the majority, and never change a room's membership.
 const SAYS_SOMETHING: &str = "\"kind\":\"message\"";
 
-/// What an export contains, as counted from its files.
+/// The contents of an export, as counted from its files.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
-    /// The cluster.
+    /// The cluster's id.
     pub cluster: String,
-    /// The rooms that were chosen; none: everything.
+    /// The selected rooms. Empty if the export is not limited to rooms.
     pub rooms: BTreeSet<String>,
-    /// Only what this person did, what was done to them, and their direct talks; none: what everybody did.
+    /// If set, the export contains only actions by or affecting this user, and their direct messages.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub person: Option<String>,
-    /// Only the messages of this collection, with all their versions; none: it is not of one.
+    /// If set, the export contains only the messages of this collection, with all their versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub collection: Option<String>,
-    /// Whether all is there that was on the record when the export began last.
+    /// Whether the export finished, and so covers the audit log as of the start of its last run.
     pub complete: bool,
-    /// Of each shard: entries up to which the record was read.
+    /// How far each shard's audit log was read.
     #[serde(default)]
     pub shards: BTreeMap<String, Part>,
-    /// Of each room: its newest seq. All seqs from 1 on are there.
+    /// The newest seq of each room. In an export of complete rooms, all seqs from 1 are present.
     #[serde(default)]
     pub last_seqs: BTreeMap<String, u64>,
-    /// Of each room: who was in it when.
+    /// The membership periods of each room.
     #[serde(default)]
     pub members: BTreeMap<String, Vec<Spell>>,
-    /// What rooms are called whose first entries are not there.
+    /// The titles of rooms whose first entries are not in the export.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub titles: BTreeMap<String, Title>,
-    /// How its entries are numbered; none: they are not.
+    /// The production numbering, if entries are numbered.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub numbers: Option<Numbers>,
-    /// What was noted of messages when they were collected, by room and seq.
+    /// The notes and tags of collected messages, by room and seq.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub remarks: BTreeMap<String, BTreeMap<u64, Remark>>,
-    /// The records whose checkpoints are in `proof`.
+    /// The shards whose checkpoints are in `proof`.
     #[serde(default)]
     pub proved: BTreeSet<String>,
-    /// What those of whom it speaks were called last; `people.json` has what they were called before.
+    /// The latest name of each user in the export. `people.json` has their earlier names.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub people: BTreeMap<String, String>,
-    /// The release that has written it; none: one of the first two.
+    /// The release that wrote the export. Empty for the first two releases.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub release: String,
-    /// The [`LAYOUT`] of the program that wrote it; 0 if that program recorded none.
+    /// The [`LAYOUT`] of the program that wrote the export, or 0 if that program recorded none.
     #[serde(default)]
     pub layout: u32,
-    /// The request by which the cluster noted the export before anything was read: what was on the record then is there. None: it noted none.
+    /// The request id of the audit event that recorded the export before anything was read. The export covers all
+    /// entries that existed then. Empty if no event was recorded.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub noted: String,
     /// The SHA-256 of `SHA256SUMS`.
@@ -78,16 +79,16 @@ pub struct Manifest {
     pub sums: String,
 }
 
-/// What is there of a shard's record.
+/// The exported part of a shard's audit log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Part {
-    /// The record was read up to here: all entries below this index, of which those that were chosen are in the file.
+    /// All entries below this index were read, and the selected entries are in the file.
     pub read_to: u64,
-    /// Lines of the file.
+    /// The number of lines in the file.
     pub lines: u64,
 }
 
-/// What matters of a line here.
+/// The fields of a line that are needed for counting.
 #[derive(Deserialize)]
 struct Line {
     index: u64,
@@ -98,7 +99,6 @@ struct Line {
     target_seq: Option<u64>,
 }
 
-/// What is counted of a room.
 #[derive(Default)]
 struct RoomCounts {
     entries: u64,
@@ -107,13 +107,13 @@ struct RoomCounts {
 }
 
 impl Manifest {
-    /// Makes a folder ready for an export, or goes on with the one that it holds, which must be the same one.
+    /// Prepares a folder for an export, or resumes the export in it, which must have the same cluster and selection.
     pub fn begin(folder: &Path, cluster: &str, rooms: &BTreeSet<RoomId>, person: Option<PersonId>) -> Result<Self> {
         let rooms = rooms.iter().map(ToString::to_string).collect();
         Self::begin_with(folder, cluster, (rooms, person.map(|person| person.to_string()), None))
     }
 
-    /// The same for an export of a collection.
+    /// Like [`Self::begin`], for the export of a collection.
     pub fn begin_collection<'a>(folder: impl Into<Folder<'a>>, cluster: &str, name: &str) -> Result<Self> {
         let collection = Some(name.to_owned());
         match folder.into() {
@@ -128,7 +128,7 @@ impl Manifest {
         }
     }
 
-    /// `chosen`: rooms, a person, or a collection.
+    /// `selection` is the rooms, the user and the collection.
     fn begin_with(
         folder: &Path,
         cluster: &str,
@@ -169,17 +169,18 @@ impl Manifest {
         Ok(wanted)
     }
 
-    /// That of an export.
+    /// Reads an export's manifest.
     ///
     /// # Errors
-    /// There is none.
+    /// Fails if the manifest is missing or invalid.
     pub fn read(folder: &Path) -> Result<Self> {
         let path = folder.join(NAME);
         let text = fs::read(&path).doing(|| format!("cannot read {}", path.display()))?;
         serde_json::from_slice(&text).doing(|| format!("{} is not a valid manifest", path.display()))
     }
 
-    /// Says that the export is complete, once it was counted and all other files are there.
+    /// Writes the checksums, and marks the export as complete. Call this after counting, once all other files are
+    /// written.
     pub fn finish<'a>(self, folder: impl Into<Folder<'a>>, proved: &BTreeSet<ShardId>) -> Result<Self> {
         let folder = folder.into();
         let (proved, sums) = (proved.iter().map(ToString::to_string).collect(), sums::write(folder)?);
@@ -188,10 +189,10 @@ impl Manifest {
         Ok(whole)
     }
 
-    /// What it says after its files were counted.
+    /// Returns the manifest with its counts computed from the files.
     ///
     /// # Errors
-    /// Something is missing: what.
+    /// Fails if entries or rooms are missing, and says which.
     pub fn counted<'a>(mut self, folder: impl Into<Folder<'a>>, read_to: &BTreeMap<ShardId, u64>) -> Result<Self> {
         let folder = folder.into();
         let mut rooms: BTreeMap<String, RoomCounts> = BTreeMap::new();
@@ -221,7 +222,7 @@ impl Manifest {
         Ok(self)
     }
 
-    /// Counts a file's lines, and of each room the entries and the newest seq.
+    /// Counts a file's lines, and updates each room's entry count and newest seq.
     fn count(
         &self,
         folder: Folder<'_>,
@@ -244,13 +245,14 @@ impl Manifest {
             (lines, next) = (lines + 1, index + 1);
             if let Some((room, seq)) = room.zip(seq) {
                 let counted = rooms.entry(room).or_default();
-                // After a restore a room goes on further up; what is between was lost, and is no entry.
+                // After a restore, a room resumes at a higher seq. The skipped seqs have no entries, and do not count
+                // as missing.
                 let lost = target_seq.filter(|_| kind == Kind::RoomRestored.name()).map_or(0, |kept| seq - kept - 1);
                 (counted.entries, counted.last) = (counted.entries + 1 + lost, seq.max(counted.last));
                 if !line.contains(SAYS_SOMETHING) {
                     let mut step: Step = serde_json::from_str(&line).doing(damaged)?;
                     if self.layout == 0 {
-                        // That layout lists no later readers in public rooms or branches.
+                        // Layout 0 lists no later readers in public rooms or branches.
                         step.visibility = None;
                         if step.rule == RuleId::MembersBranch.number() {
                             step.rule = 0;
@@ -267,12 +269,12 @@ impl Manifest {
         Ok(lines)
     }
 
-    /// Whether each entry is there, of whatever kind.
+    /// Whether this is a full export, with all entries of all kinds.
     pub fn is_whole(&self) -> bool {
         self.rooms.is_empty() && self.has_whole_rooms()
     }
 
-    /// Whether of each room that is there all entries are.
+    /// Whether the export has all entries of each room that it includes.
     pub fn has_whole_rooms(&self) -> bool {
         self.person.is_none() && self.collection.is_none()
     }
@@ -298,7 +300,7 @@ mod tests {
 
     // Promise exports-are-whole.
     #[test]
-    fn an_export_says_what_is_missing() {
+    fn counting_reports_missing_entries() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         let shard = ShardId::from_bytes([7; 16]);
@@ -321,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_holds_one_export() {
+    fn folder_with_other_contents_is_refused() {
         let folder = tempfile::tempdir().unwrap();
         let room = BTreeSet::from([RoomId::from_bytes([5; 16])]);
         Manifest::begin(folder.path(), CLUSTER, &room, None).unwrap();

@@ -12,7 +12,7 @@ pub(crate) const SEPARATORS: [char; 3] = [',', ';', '\t'];
 
 /// A row's cells, without surrounding white space.
 pub(crate) struct Row {
-    /// The position in the file, counting from 1.
+    /// The row number in the file, counting from 1.
     pub(crate) number: usize,
     pub(crate) room: String,
     pub(crate) seq: String,
@@ -72,7 +72,7 @@ fn is_blank(cells: &[String]) -> bool {
 fn records(text: &str) -> Result<Vec<Vec<String>>, String> {
     let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n") + "\n";
     let separator = text.trim_start().chars().find(|c| SEPARATORS.contains(c)).unwrap_or(',');
-    // Files written for Excel may declare the separator in a line of its own.
+    // Files written for Excel may declare the separator on a separate line.
     let declaration = format!("sep={separator}");
     let mut chars = text.strip_prefix(declaration.as_str()).unwrap_or(&text).chars().peekable();
     let (mut rows, mut row, mut cell, mut quoted) = (Vec::new(), Vec::new(), String::new(), false);

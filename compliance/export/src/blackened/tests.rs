@@ -61,7 +61,7 @@ fn masking_removes_the_picture() {
 }
 
 #[test]
-fn what_is_kept_back_goes_from_all_versions_and_names_of_files() {
+fn mask_applies_to_all_versions_and_file_names() {
     let talk = talk();
     let rows = format!(
         "\u{feff}room;seq;passage;file;ground\r\n{ROOM};4;\"Counsel says: \"\"no\"\"\";;privilege\r\n{ROOM};4;Ann Lee;;third person\r\n{ROOM};6;Lee, then;;privilege\r\n{ROOM};4;;2;privilege\r\n"
@@ -85,7 +85,7 @@ fn what_is_kept_back_goes_from_all_versions_and_names_of_files() {
 }
 
 #[test]
-fn a_row_that_speaks_of_nothing_says_what_to_do() {
+fn invalid_rows_give_specific_errors() {
     for (rows, wrong) in [
         (String::new(), "row 1: the column `room` is missing"),
         ("room,seq,why\n".to_owned(), "row 1: the column `ground` is missing"),
@@ -130,7 +130,7 @@ fn every_typed_field_can_be_masked() {
 }
 
 #[test]
-fn a_row_that_masks_nothing_is_an_error() {
+fn row_for_entry_without_content_is_rejected() {
     let mut erased = entry(4, Kind::Message, None, &Content::text("gone"));
     erased.body = Body::Erased(erased.body.commitment());
     for entry in [erased, entry(4, Kind::Joined, None, &Content::default())] {
@@ -148,7 +148,7 @@ fn masking_a_file_removes_its_name_from_the_text() {
 }
 
 #[test]
-fn a_copy_of_an_entirely_masked_text_is_reported() {
+fn copy_of_entirely_masked_text_is_reported() {
     let text = Content::text("sell");
     let (scheduled, sent) = (entry(4, Kind::Scheduled, None, &text), entry(5, Kind::Message, None, &text));
     let masks = Blackened::of_text(&format!("room,seq,ground\n{ROOM},5,x"), &[&scheduled, &sent]).unwrap();

@@ -1,4 +1,4 @@
-//! What accompanies the lines of a collection: who could read them, the names of people and rooms, notes and tags.
+//! Fetches the context of a collection's entries: their readers, the names of users and rooms, notes and tags.
 
 use std::collections::BTreeMap;
 
@@ -14,11 +14,11 @@ use crate::people::{People, named_in};
 use crate::production::{Remark, Title};
 use crate::{Manifest, line};
 
-/// People whom one call may ask for, and rooms that it answers with.
+/// The maximum number of users or rooms per request.
 const PAGE: usize = 1_000;
 
-/// Who could read each message and each change of one, room by room. Whoever could read one and the next was there all the time, as far as
-/// the collection goes.
+/// Returns the users who could read each message and each change, by room. A user who could read two consecutive
+/// entries of the collection is assumed to have been a member in between.
 pub(super) async fn readers<C: Cluster>(
     cluster: &C,
     look: &Look,
@@ -68,7 +68,7 @@ pub(super) async fn readers<C: Cluster>(
     Ok(rooms)
 }
 
-/// A period that covers only the user's join entry, and records how far back they could read.
+/// Returns a period that covers only the user's join entry, and records how far back they could read.
 fn later_spell(reader: v1::LaterReader) -> Spell {
     let time = line::time(reader.joined.map_or(0, |time| time.seconds * 1_000_000 + i64::from(time.nanos / 1_000)));
     Spell {
@@ -86,7 +86,7 @@ fn role_name(role: i32) -> String {
     u8::try_from(role).ok().and_then(Role::from_number).map_or("-", line::role).to_owned()
 }
 
-/// What these rooms are called.
+/// Fetches the titles of these rooms.
 pub(super) async fn titles<C: Cluster>(
     cluster: &C,
     look: &Look,
@@ -109,7 +109,7 @@ pub(super) async fn titles<C: Cluster>(
     }
 }
 
-/// What was noted of the messages of a collection, by room and seq.
+/// Fetches the notes and tags of a collection's messages, by room and seq.
 pub(super) async fn remarks<C: Cluster>(
     cluster: &C,
     look: &Look,
@@ -133,7 +133,7 @@ pub(super) async fn remarks<C: Cluster>(
     }
 }
 
-/// All of whom a collection speaks, with the names that they had.
+/// Fetches all users that a collection refers to, with their past names.
 pub(super) async fn people<C: Cluster>(
     cluster: &C,
     folder: Folder<'_>,
@@ -147,7 +147,7 @@ pub(super) async fn people<C: Cluster>(
         let request = v1::GetPeopleRequest { ids: some.to_vec() };
         let now: v1::GetPeopleResponse = cluster.call("hansard.v1.PersonService/GetPeople", &request).await?;
         let mut names = match names(cluster, some).await {
-            // Earlier releases know the names of now alone.
+            // Earlier releases provide only the current names.
             Err(error) if C::lacks_method(&error) => BTreeMap::new(),
             names => names?,
         };
@@ -159,7 +159,7 @@ pub(super) async fn people<C: Cluster>(
     Ok(people)
 }
 
-/// Of each of these people, what they were called from which time on, the newest last.
+/// Fetches each user's names, oldest first, with the time from which each applied.
 async fn names<C: Cluster>(cluster: &C, people: &[String]) -> Result<BTreeMap<String, Vec<(i64, String)>>, C::Error> {
     let mut request = v1::ListNamesRequest { people: people.to_vec(), page_token: String::new() };
     let mut found: BTreeMap<String, Vec<(i64, String)>> = BTreeMap::new();

@@ -1,5 +1,5 @@
-//! Exports an auditor's collection: its messages, with their proofs. It uses the ordinary client calls, each authorised
-//! by the auditor's scopes, so it needs no worker's certificate.
+//! Exports an auditor's collection: its messages, with their proofs. It uses ordinary client calls, each authorised by
+//! the auditor's scopes, so it needs no worker certificate.
 
 mod context;
 mod recorded;
@@ -22,24 +22,25 @@ use crate::formats::{self, Format};
 use crate::production::Numbers;
 use crate::{Manifest, line, lines_of, proofs, sums};
 
-/// The cluster, as the auditor reaches it: by a client, or from within a router.
+/// An auditor's connection to the cluster, through a client or from within a router.
 pub trait Cluster {
-    /// Why a call, or the export, has failed.
+    /// The error of a call or of the export.
     type Error: From<ExportError>;
 
-    /// Any unary call, by its path, such as `hansard.v1.AuditService/ListTalk`.
+    /// Calls a unary method by its path, such as `hansard.v1.AuditService/ListTalk`.
     fn call<Request: Message + Name, Response: Message + Name + Default>(
         &self,
         method: &str,
         request: &Request,
     ) -> impl Future<Output = Result<Response, Self::Error>>;
 
-    /// Whether a call has failed as the router is of an earlier release, which has no such method.
+    /// Whether a call failed because the router runs an earlier release that lacks the method.
     fn lacks_method(_error: &Self::Error) -> bool {
         false
     }
 
-    /// Writes the file at a place of a message, which is a look of its own; or says why nobody may open it.
+    /// Downloads the attachment at `position` of a message, as a separate audited access. Returns the reason if the
+    /// file may not be opened.
     fn download(
         &self,
         look: &Look,
@@ -49,35 +50,34 @@ pub trait Cluster {
     ) -> impl Future<Output = Result<Option<String>, Self::Error>>;
 }
 
-/// What is to be handed over, and how.
+/// The options of a collection export.
 pub struct Options {
-    /// For which case, and why.
+    /// The case and reason for the audited access.
     pub look: Look,
     /// The collection's name.
     pub collection: String,
-    /// Formats besides the lines.
+    /// The formats to write in addition to JSON Lines.
     pub formats: Vec<Format>,
-    /// With the files of its messages.
+    /// Whether to include attachments.
     pub files: bool,
-    /// How its entries are numbered; none: they are not.
+    /// The production numbering, if entries are to be numbered.
     pub numbers: Option<Numbers>,
-    /// With notes and tags, unless something is kept back: they may quote it.
+    /// Whether to include notes and tags. They are omitted if there is a mask table, since they may quote masked text.
     pub notes: bool,
-    /// What is kept back, as CSV, and what errors call this table.
+    /// The mask table's CSV text, and its name for error messages.
     pub blacken: Option<(String, String)>,
 }
 
-/// What was written.
+/// The result of a collection export.
 pub struct Written {
-    /// What the folder holds.
     pub manifest: Manifest,
-    /// Files that are not in it, each with the reason.
+    /// The omitted attachments, each with the reason.
     pub left_out: Vec<String>,
-    /// Where passages that are kept back stand as well, and are shown.
+    /// The places where masked passages still appear unmasked.
     pub elsewhere: Option<String>,
 }
 
-/// Writes a collection into a folder that `hansard audit verify` checks.
+/// Writes a collection as an export that `hansard audit verify` can check.
 pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Options) -> Result<Written, C::Error> {
     let Options { look, collection, .. } = options;
     let wanted =
@@ -112,7 +112,7 @@ pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Option
     Ok(Written { manifest, left_out, elsewhere })
 }
 
-/// What is to be kept back. The folder has to be new: an earlier export would have in it what this one has not.
+/// Parses the mask table. Fails if the folder is not empty, since an earlier export could contain the unmasked text.
 fn blackened((text, name): &(String, String), folder: Folder<'_>, entries: &[&RecordEntry]) -> Result<Blackened> {
     let found = Blackened::of_text(text, entries).map_err(|wrong| ExportError::Refused(format!("{name}, {wrong}")))?;
     if folder.is_used() {
@@ -122,7 +122,7 @@ fn blackened((text, name): &(String, String), folder: Folder<'_>, entries: &[&Re
     Ok(found)
 }
 
-/// The lines of entries, without what is kept back.
+/// Encodes entries as JSON Lines, with the masks applied.
 pub fn lines<'a>(entries: impl IntoIterator<Item = &'a RecordEntry>, blackened: Option<&Blackened>) -> Result<Vec<u8>> {
     let (entries, mut text) = (Vec::from_iter(entries), Vec::new());
     let left = |entry: &RecordEntry| blackened.and_then(|blackened| blackened.left(entry));
@@ -130,7 +130,7 @@ pub fn lines<'a>(entries: impl IntoIterator<Item = &'a RecordEntry>, blackened: 
     Ok(text)
 }
 
-/// Writes the lines and what proves them. Returns the manifest that counts them, and the records that have a checkpoint there.
+/// Writes the lines and their proofs. Returns the manifest with their counts, and the shards that have a checkpoint.
 async fn write_proved<C: Cluster>(
     cluster: &C,
     folder: Folder<'_>,
@@ -158,7 +158,7 @@ async fn write_proved<C: Cluster>(
     Ok((manifest.counted(folder, &read_to)?, proved))
 }
 
-/// Writes the files of the messages in a shard's lines; which are there.
+/// Writes the attachments of a shard's exported messages, and returns which are present.
 async fn write_files<C: Cluster>(
     cluster: &C,
     look: &Look,

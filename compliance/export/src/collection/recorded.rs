@@ -1,4 +1,4 @@
-//! Fetches entries in the form that the record stores them, and their proofs.
+//! Fetches entries as the audit log stores them, and their proofs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,26 +14,25 @@ use super::Cluster;
 use crate::error::{ExportError, Result};
 use crate::proofs::is_accepted;
 
-/// Hashes that a router answers at once.
+/// The maximum number of hashes that a router returns per request.
 const HASHES: usize = 1_000;
 
-/// How long a checkpoint may take that covers what was said last: they are made within a second.
+/// How long to wait for checkpoints that cover the newest entries. Checkpoints are normally signed within a second.
 const PATIENCE: Duration = Duration::from_secs(15);
 
-/// Between two looks for it.
+/// The interval between requests for checkpoints.
 const AGAIN: Duration = Duration::from_millis(200);
 
-/// Messages that are named where they are missing.
+/// The maximum number of missing messages to list in an error.
 const NAMED: usize = 10;
 
-/// Entries of each record, by index.
+/// Audit log entries by shard and index.
 pub type Entries = BTreeMap<ShardId, BTreeMap<u64, RecordEntry>>;
 
-/// How a record stands.
+/// A shard's latest checkpoint.
 pub struct End {
-    /// Its size and root.
     pub checkpoint: Checkpoint,
-    /// The same, signed.
+    /// The checkpoint as a signed note.
     pub note: String,
 }
 
@@ -43,7 +42,7 @@ pub struct Signed {
     pub ends: BTreeMap<ShardId, End>,
     /// The entries of `meta` that define keys and voters, up to its checkpoint.
     pub signers: BTreeMap<u64, RecordEntry>,
-    /// The result of those entries.
+    /// The ledger built from `signers`.
     pub ledger: Ledger,
 }
 
@@ -55,7 +54,7 @@ fn decode(entries: &[Bytes]) -> Result<Vec<RecordEntry>> {
     entries.iter().map(|bytes| RecordEntry::decode(bytes).map_err(unreadable)).collect()
 }
 
-/// What is asked for, page by page. Nothing may be missing.
+/// Fetches all pages of the requested messages. Fails if any message is outside the auditor's scopes.
 pub async fn messages<C: Cluster>(cluster: &C, mut request: v1::ExportMessagesRequest) -> Result<Entries, C::Error> {
     let (mut entries, mut missing) = (Entries::new(), Vec::new());
     loop {
@@ -105,7 +104,7 @@ pub async fn signed<C: Cluster>(cluster: &C, entries: &Entries) -> Result<Signed
     }
 }
 
-/// The hashes of these subtrees of a record.
+/// Fetches the hashes of these subtrees of a shard's audit log.
 pub async fn hashes<C: Cluster>(cluster: &C, shard: ShardId, wanted: &[Subtree]) -> Result<Vec<Hash>, C::Error> {
     let mut found: Vec<Hash> = Vec::with_capacity(wanted.len());
     for some in wanted.chunks(HASHES) {
@@ -121,7 +120,8 @@ pub async fn hashes<C: Cluster>(cluster: &C, shard: ShardId, wanted: &[Subtree])
     Ok(found)
 }
 
-/// What says who may sign, up to where the checkpoint of `meta` stands.
+/// Fetches the entries that define the signers, among the first `size` entries of `meta`, and builds the ledger from
+/// them.
 async fn signers<C: Cluster>(cluster: &C, size: u64) -> Result<(BTreeMap<u64, RecordEntry>, Ledger), C::Error> {
     let (mut found, mut ledger, mut request) = (BTreeMap::new(), Ledger::default(), v1::ListSignersRequest::default());
     loop {

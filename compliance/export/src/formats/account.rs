@@ -1,4 +1,4 @@
-//! Describes in readable text what the record of `meta` holds about a person: their account, how they sign in, and
+//! Describes a user's entries in the audit log of `meta` as readable text: their account, their sign-in methods, and
 //! their actions other than messages.
 
 use data_encoding::HEXLOWER;
@@ -12,7 +12,7 @@ use crate::error::Result;
 use crate::folder::Folder;
 use crate::lines_of;
 
-/// One entry about a person's account, as readable text.
+/// An entry about a user's account, as readable text.
 pub(super) struct AccountEvent {
     pub(super) time: String,
     pub(super) actor: String,
@@ -32,7 +32,7 @@ struct Line {
     state: String,
 }
 
-/// What an export has of it.
+/// Reads the account events in an export.
 pub(super) fn read(folder: Folder<'_>) -> Result<Vec<AccountEvent>> {
     let mut found = Vec::new();
     for line in folder.lines(&lines_of(ShardId::META))? {
@@ -70,7 +70,7 @@ fn details(action: &MetaAction) -> String {
     }
 }
 
-/// Of pictures the record has the hash alone.
+/// For pictures, the audit log of `meta` has only the hash.
 fn social_details(action: &SocialAction) -> String {
     match action {
         SocialAction::SetFace { picture, .. } => format!("SHA-256 {}", picture.digest),
@@ -90,7 +90,7 @@ fn social_details(action: &SocialAction) -> String {
     }
 }
 
-/// All that is said, but for secrets.
+/// Describes all attributes that are set, except secrets.
 fn words(attributes: &Attributes) -> String {
     let said = Attribute::ALL.iter().filter(|attribute| attributes.speaks_of(**attribute)).filter_map(|attribute| {
         let name: String = format!("{attribute:?}").chars().fold(String::new(), |mut name, c| {
@@ -110,7 +110,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_account_is_told_in_words_and_without_secrets() {
+    fn account_description_omits_secrets() {
         let attributes =
             Attributes::default().with(Attribute::GivenName, "Ann <b>").with(Attribute::SecretHash, [7; 32]);
         let attributes = attributes.with(Attribute::Inactive, [1]).with(Attribute::Email, "");

@@ -12,10 +12,10 @@ use crate::blackened::is_black;
 use crate::line;
 use crate::people::People;
 
-/// What other entries tell of messages, by the rooms and seqs of these entries.
+/// The entries that changed or scheduled messages, keyed by their own room and seq.
 #[derive(Default)]
 pub(super) struct Changes {
-    /// Who has edited, hidden or erased them.
+    /// Edits, deletions, erasures and expiries.
     later: HashMap<(String, u64), Change>,
     scheduled: HashMap<(String, u64), Entry>,
 }
@@ -37,14 +37,14 @@ struct Reason {
 }
 
 impl Changes {
-    /// Takes in a line that may tell of one.
+    /// Records the line if it changes or schedules a message.
     pub(super) fn take(&mut self, line: &str) {
         if line.contains("\"kind\":\"scheduled\"")
             && let Ok(entry) = serde_json::from_str::<Entry>(line)
         {
             self.scheduled.insert((entry.room.clone(), entry.seq), entry);
         }
-        // Most lines tell of none, and are not read twice.
+        // Most lines are not changes, so avoid parsing them twice.
         let may = ["\"edit\"", "\"redaction\"", "\"erased\"", "\"expired\""].iter().any(|kind| line.contains(kind));
         let Some(change) = may.then(|| serde_json::from_str::<Change>(line).ok()).flatten() else { return };
         if matches!(change.kind.as_str(), "edit" | "redaction" | "erased" | "expired") {
@@ -52,14 +52,15 @@ impl Changes {
         }
     }
 
-    /// The entry that scheduled a message. Clients choose request ids, so author and text have to fit as well.
+    /// Returns the entry that scheduled a message. Clients choose request ids, so the author and text must match as
+    /// well.
     fn scheduled(&self, message: &Entry) -> Option<&Entry> {
         let seq = message.request_id.parse::<RequestId>().ok()?.scheduled_seq()?;
         let fits = |entry: &&Entry| entry.actor == message.actor && entry.text("text") == message.text("text");
         self.scheduled.get(&(message.room.clone(), seq)).filter(fits)
     }
 
-    /// What has become of an entry, by whom and when.
+    /// Describes an entry's latest change, with its author and time.
     fn told(&self, entry: &Entry, people: &People) -> String {
         let done = match entry.state.as_str() {
             "edited" => "edited",
@@ -78,7 +79,7 @@ impl Changes {
     }
 }
 
-/// A time as people read it, with its zone.
+/// Formats a timestamp for display, with its time zone.
 pub(super) fn utc(time: &str) -> String {
     match time.strip_suffix('Z').and_then(|time| time.get(..19)) {
         Some(time) => format!("{} UTC", time.replace('T', " ")),
@@ -86,7 +87,7 @@ pub(super) fn utc(time: &str) -> String {
     }
 }
 
-/// When a message was written that was held, and said only later.
+/// Returns when a message was written, if it was held for review and released later.
 pub(super) fn written(entry: &Entry) -> Option<String> {
     entry.text("written").parse().ok().map(line::time)
 }
@@ -122,7 +123,7 @@ fn message_notes(entry: &Entry, people: &People, changes: &Changes) -> Vec<Strin
     if entry.content.contains_key("call") {
         notes.push("[started a call; its audio and video are not in the audit log]".to_owned());
     }
-    // The name comes last, so that a change of writing direction in it affects nothing else.
+    // The name comes last, so that bidirectional control characters in it cannot affect the rest.
     notes.extend(entry.files().into_iter().map(|file| match is_black(&file) {
         true => format!("[file] {}", file.name),
         false => format!("[file of {} bytes, SHA-256 {}] {}", file.bytes, HEXLOWER.encode(&file.sha256), file.name),

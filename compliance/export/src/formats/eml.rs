@@ -10,10 +10,10 @@ use super::quoting::note;
 use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 
-/// Between parts: each is in base64, which has no such line.
+/// The MIME boundary. It cannot occur in a part, since all parts are base64-encoded.
 const BOUNDARY: &str = "hansard-eml";
 
-/// Readers whom a mail's head names. Few programs open longer ones.
+/// The maximum number of recipients listed in a header. Few programs can open longer headers.
 const MOST_RECIPIENTS: usize = 500;
 
 /// The kinds of entries that become e-mails even without user-written text.
@@ -82,7 +82,7 @@ impl Writer for EmlWriter<'_> {
         let answered =
             entry.target_seq.filter(|_| !matches!(entry.kind.as_str(), "history_shared" | "topic" | "renamed"));
         let reply = answered.map_or_else(String::new, |target| format!("In-Reply-To: <{id}.{target}@{host}>\r\n"));
-        // Who wrote what was held had said all by then. It was read later.
+        // A held message is dated when it was written. A separate header gives the time of its release.
         let written = written(entry);
         let released = written.as_ref().map_or_else(String::new, |_| format!("X-Hansard-Released: {time}\r\n"));
         let parts = Parts::of(entry, most);

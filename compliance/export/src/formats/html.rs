@@ -12,7 +12,7 @@ use super::index::Index;
 use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 
-/// Bytes of pages that wait to be written, of all rooms.
+/// The number of bytes buffered across all rooms' pages before they are flushed.
 const WAITING: usize = 32 << 20;
 
 pub(super) const HEAD: &str = "<!doctype html>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'; img-src data:\">\n\
@@ -46,7 +46,7 @@ impl<'a> HtmlWriter<'a> {
     }
 }
 
-/// Text as text: nothing in it is a tag, an entity, or ends an attribute.
+/// Escapes text for use in HTML content and attribute values.
 pub(super) fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 16);
     for c in text.chars() {
@@ -62,13 +62,13 @@ pub(super) fn escaped(text: &str) -> String {
     out
 }
 
-/// Who could read a room when: whoever came and went has a line for each time.
+/// Writes the table of a room's members, with one row for each membership period.
 fn write_members(page: &mut String, place: &OutputContext<'_>, room: &str) -> std::fmt::Result {
     let members = place.members(room);
     if members.is_empty() {
         return Ok(());
     }
-    // Of a collection it is known who could read its entries, and not when they came or went.
+    // A collection shows only which of its entries a user could read, not when the user joined or left.
     let is_collection = place.manifest.collection.is_some();
     let span = if is_collection { "<th>first entry<th>last entry" } else { "<th>from<th>until" };
     writeln!(page, "<table><caption>Members</caption><tr><th>name<th>id<th>role{span}")?;

@@ -1,5 +1,5 @@
 //! The HTML index page. It lists the rooms; for a collection, each message with its number, notes and tags; and for a
-//! person, what is stored about their account.
+//! user, their account history.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
@@ -13,7 +13,7 @@ use super::{Entry, OutputContext, Room, TYPED, account};
 use crate::error::Result;
 use crate::held_messages::{self, HeldMessage};
 
-/// Letters of a text that it shows.
+/// The number of characters of a message that the index page shows.
 const LETTERS: usize = 100;
 
 /// Collects the content of the index page.
@@ -22,11 +22,12 @@ pub(super) struct Index {
     rooms: BTreeMap<String, RoomSummary>,
     /// The table of messages.
     messages: Rows,
-    /// That of what is kept back of them.
+    /// The table of masked messages.
     blackened: Rows,
 }
 
-/// Rows of a table by the length and the text of their entries' numbers, which is their order; without numbers, as they come.
+/// Table rows keyed by the length and text of their production numbers, which sorts them numerically. Without numbers,
+/// rows stay in input order.
 type Rows = BTreeMap<(usize, String), String>;
 
 struct RoomSummary {
@@ -37,7 +38,7 @@ struct RoomSummary {
 }
 
 impl Index {
-    /// Takes in the next entry; whether it is the first of its room.
+    /// Adds the next entry. Returns whether it is the first entry of its room.
     pub(super) fn take(&mut self, place: &OutputContext<'_>, room: &Room, entry: &Entry) -> Result<bool> {
         if place.manifest.collection.is_some() {
             let number = place.numbered.of(&entry.room, entry.seq).unwrap_or_default();
@@ -90,7 +91,7 @@ impl Index {
     }
 }
 
-/// What is kept of whoever the export is about, beside what was said in rooms.
+/// Writes the account history of the exported user.
 fn write_account(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
     writeln!(page, "<table><caption>Account history</caption><tr><th>time<th>user<th>event")?;
     for account::AccountEvent { time, actor, what } in account::read(place.export)? {
@@ -100,7 +101,7 @@ fn write_account(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
     Ok(writeln!(page, "</table>")?)
 }
 
-/// What they wrote that was held, and that nobody else has seen but reviewers.
+/// Writes the user's messages that were held for review and never delivered.
 fn write_unsaid(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
     let unsaid = held_messages::read(place.export)?;
     if unsaid.is_empty() {
@@ -120,7 +121,7 @@ fn write_unsaid(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
     Ok(writeln!(page, "</table>")?)
 }
 
-/// What is kept back, with what others need to object to it.
+/// Writes a row about a masked entry, with the details that another party needs to challenge the masking.
 fn write_blackened(rows: &mut String, place: &OutputContext<'_>, entry: &Entry) -> fmt::Result {
     if entry.blackened.is_empty() {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Writes e-mails in which every header stays on one line, whatever people have typed.
+//! Encodes e-mail headers and bodies, so that user input cannot inject headers.
 
 use std::fmt::Write as _;
 use std::io::{self, Write};
@@ -7,14 +7,14 @@ use chrono::DateTime;
 use data_encoding::BASE64;
 use hansard_domain::file::is_media_type;
 
-/// Characters of a line of a body.
+/// The length of a base64 body line, in characters.
 const LINE: usize = 76;
-/// Bytes that are encoded at once: whole lines.
+/// The number of bytes encoded at a time, which makes up a whole number of lines.
 const PIECE: usize = LINE / 4 * 3 * 1_024;
-/// Bytes of a word in a head: what fits its 75 characters in base64.
+/// The number of bytes per encoded word, so that the word fits the limit of 75 characters.
 const WORD: usize = 42;
 
-/// Text in a head. What is more than plain letters is encoded (RFC 2047), line ends with it.
+/// Encodes a header value. Any text that is not short and plain, including line breaks, is encoded as in RFC 2047.
 pub(super) fn head(text: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || " .-_".contains(c);
     if !text.is_empty() && text.len() <= WORD && text.chars().all(plain) && text.trim() == text {
@@ -32,12 +32,13 @@ pub(super) fn head(text: &str) -> String {
     encoded.collect::<Vec<_>>().join("\r\n ")
 }
 
-/// The heads of a part that is text.
+/// The headers of a text part.
 pub(super) const TEXT: &str = "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: base64\r\n\r\n";
 
-/// The heads of a part that is a file.
+/// Returns the headers of an attachment part.
 pub(super) fn attachment(media_type: &str, name: &str) -> String {
-    // What has parts of its own may not come in base64 (RFC 2045, 6.4): programs would look for them in the letters.
+    // Composite types must not be base64-encoded (RFC 2045, 6.4), since programs would parse the encoded text for
+    // parts.
     let has_parts = ["multipart/", "message/"].iter().any(|kind| media_type.starts_with(kind));
     let media_type = if is_media_type(media_type) && !has_parts { media_type } else { "application/octet-stream" };
     let name = file_name(name);
@@ -46,7 +47,8 @@ pub(super) fn attachment(media_type: &str, name: &str) -> String {
     )
 }
 
-/// A file's name in a head. What is more than plain letters is encoded (RFC 2231): 255 bytes still fit a line, which has up to 998.
+/// Formats the `filename` parameter. A name that is not plain is encoded as in RFC 2231. A name of 255 bytes still fits
+/// the line limit of 998 characters.
 fn file_name(name: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || " .-_()+,=@".contains(c);
     if name.chars().all(plain) {
@@ -59,10 +61,10 @@ fn file_name(name: &str) -> String {
     format!("filename*=utf-8''{}", name.bytes().map(letter).collect::<String>())
 }
 
-/// A name and an address.
+/// Formats a mailbox from a display name and an address.
 pub(super) fn address(name: &str, address: &str) -> String {
     let name = head(name);
-    // A dot may stand in a name's quotes alone.
+    // A display name that contains a dot must be quoted.
     if name.contains('.') && !name.starts_with("=?") {
         format!("\"{name}\" <{address}>")
     } else {
@@ -70,12 +72,12 @@ pub(super) fn address(name: &str, address: &str) -> String {
     }
 }
 
-/// Text as a body: its lines end as those of mails do.
+/// Encodes a text body as base64, with CRLF line endings.
 pub(super) fn text_body(text: &str) -> String {
     body(text.replace("\r\n", "\n").replace('\n', "\r\n").as_bytes())
 }
 
-/// A body in base64.
+/// Encodes a body as base64.
 fn body(bytes: &[u8]) -> String {
     let (encoded, mut out) = (BASE64.encode(bytes), String::new());
     for line in encoded.as_bytes().chunks(LINE) {
@@ -85,10 +87,10 @@ fn body(bytes: &[u8]) -> String {
     out
 }
 
-/// A body in base64 that comes piece by piece.
+/// A streaming base64 encoder for a body.
 pub(super) struct Base64Body<W> {
     out: W,
-    /// What is not encoded yet: less than a piece.
+    /// The bytes not yet encoded: less than one chunk.
     waiting: Vec<u8>,
 }
 
@@ -97,7 +99,7 @@ impl<W: Write> Base64Body<W> {
         Self { out, waiting: Vec::new() }
     }
 
-    /// Writes what is left.
+    /// Encodes and writes the remaining bytes.
     pub(super) fn finish(mut self) -> io::Result<()> {
         self.encode()
     }
@@ -119,13 +121,13 @@ impl<W: Write> Write for Base64Body<W> {
         Ok(taken)
     }
 
-    /// A line goes out once it is whole.
+    /// Does not encode buffered bytes, since that would write an incomplete line.
     fn flush(&mut self) -> io::Result<()> {
         self.out.flush()
     }
 }
 
-/// A time as mails have it, from that of a line.
+/// Converts an RFC 3339 time to the format of the `Date` header.
 pub(super) fn date(time: &str) -> String {
     DateTime::parse_from_rfc3339(time).map(|time| time.to_rfc2822()).unwrap_or_default()
 }

@@ -1,5 +1,5 @@
-//! Renders an export in formats other than JSON Lines. Each is derived from the lines, which the proofs cover, and
-//! names the leaves that it was derived from.
+//! Renders an export in formats other than JSON Lines. Each format is derived from the lines, which the proofs cover,
+//! and includes the leaf hashes of its entries.
 
 mod account;
 mod describe;
@@ -39,15 +39,15 @@ use crate::{Manifest, lines_of};
 /// The content fields that users type.
 const TYPED: [&str; 5] = ["text", "name", "topic", "reason", "reaction"];
 
-/// A format besides JSON Lines.
+/// An export format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Format {
-    /// A line of JSON for each entry. They are always there.
+    /// A line of JSON for each entry. Always written.
     Jsonl,
     /// An e-mail for each entry with user-written content.
     Eml,
-    /// A page for each room, to be read and printed.
+    /// A printable page for each room.
     Html,
     /// Relativity's Short Message Format 2.0: a file for each room and day.
     Rsmf,
@@ -56,7 +56,7 @@ pub enum Format {
 impl Format {
     const ALL: [Self; 4] = [Self::Jsonl, Self::Eml, Self::Html, Self::Rsmf];
 
-    /// Its folder in the export's; lines are in that one itself.
+    /// Returns the format's subdirectory. JSON Lines files are at the top level of the export.
     fn folder(self) -> Option<&'static str> {
         match self {
             Self::Jsonl => None,
@@ -67,7 +67,7 @@ impl Format {
     }
 }
 
-/// An entry of a room, as its line has it.
+/// A room's entry, as parsed from its line.
 #[derive(Debug, Clone, Deserialize)]
 struct Entry {
     index: u64,
@@ -85,13 +85,13 @@ struct Entry {
     state: String,
     #[serde(default)]
     changed_by_seq: u64,
-    /// On what grounds parts of it are kept back.
+    /// The grounds on which parts of the entry are masked.
     #[serde(default)]
     blackened: Vec<String>,
     #[serde(default)]
     content: BTreeMap<String, String>,
     leaf: String,
-    /// Its files that lie in the export's folder.
+    /// The entry's attachments that are present in the export.
     #[serde(skip)]
     present: FileStates,
 }
@@ -101,22 +101,22 @@ impl Entry {
         self.content.get(name).map_or("", |text| text)
     }
 
-    /// Whether it is about a message that was to be sent later, which the room's members are never shown.
+    /// Whether the entry concerns a scheduled message, and is therefore hidden from the room's other members.
     fn is_concealed(&self) -> bool {
         matches!(self.kind.as_str(), "scheduled" | "schedule_cancelled" | "schedule_failed")
     }
 
-    /// Whether it has user-written text, or had some before it was erased.
+    /// Whether the entry has user-written text, or had some before it was erased.
     fn has_user_text(&self) -> bool {
         self.state == "erased" || TYPED.iter().any(|field| !self.text(field).is_empty())
     }
 
-    /// The avatar or custom emoji in a message of a profile history.
+    /// Returns the avatar or custom emoji in a message of a profile history.
     fn picture(&self) -> Option<Picture> {
         HEXLOWER.decode(self.content.get("picture")?.as_bytes()).ok().map(Picture::new)
     }
 
-    /// The files that came with it.
+    /// Returns the entry's attachments.
     fn files(&self) -> Vec<Attached> {
         Content { files: self.content.get("files").cloned(), ..Content::default() }.attached()
     }
@@ -124,31 +124,31 @@ impl Entry {
 
 /// Writes one format.
 trait Writer {
-    /// Takes the next entry of a room; each room's come in their order.
+    /// Writes or buffers the next entry. The entries of each room arrive in order.
     fn take(&mut self, room: &Room, entry: &Entry) -> Result<()>;
 
-    /// Writes a part of what is left; false: nothing is.
+    /// Writes part of the buffered output. The caller repeats this until it returns false.
     fn finish(&mut self) -> Result<bool>;
 }
 
-/// What the writers of all formats share: the output folder, and what is known of the export.
+/// The state that all format writers share: the output folder, and the export's metadata.
 struct OutputContext<'a> {
-    /// The format's folder in the export's.
+    /// The format's subdirectory in the export.
     folder: &'static str,
-    /// The folder of the export, where the files of messages lie.
+    /// The export's folder, which contains the attachments.
     export: Folder<'a>,
-    /// Bytes of them in one mail.
+    /// The maximum total size of the attachments in one e-mail.
     most: u64,
     people: &'a People,
     manifest: &'a Manifest,
     changes: &'a Changes,
     numbered: &'a EntryNumbers,
-    /// What is there is compared, and nothing is written.
+    /// If set, the output is compared with the existing files instead of being written.
     compared: Option<&'a Comparison>,
 }
 
-/// Writes the formats that were asked for beside the lines. What an earlier run left of them is written anew. `files`: those of messages that are
-/// there, of each shard.
+/// Writes the requested formats next to the lines, replacing the output of any earlier run. `files` lists the
+/// attachments that are present, by shard.
 pub async fn write<'a>(
     folder: impl Into<Folder<'a>>,
     manifest: &Manifest,
@@ -161,7 +161,8 @@ pub async fn write<'a>(
     write_to(folder, manifest, formats, people, files, None).await
 }
 
-/// Compares the formats that are in an export's folder with what its lines make of them; which files differ, are missing or were put in.
+/// Renders the formats found in an export again from its lines, and returns a finding for each file that differs, is
+/// missing or was added.
 pub fn compare(
     folder: &Path,
     manifest: &Manifest,
@@ -173,7 +174,7 @@ pub fn compare(
     let compared = Comparison::default();
     {
         let mut work = pin!(write_to(folder.into(), manifest, &formats, people, files, Some(&compared)));
-        // It waits for nothing, and only lets others have their turn.
+        // The future only yields and never waits for I/O, so polling it in a loop completes it.
         let mut context = task::Context::from_waker(task::Waker::noop());
         while work.as_mut().poll(&mut context)?.is_pending() {}
     }
@@ -227,12 +228,12 @@ async fn write_to(
     }
     for shard in &shards {
         for line in folder.lines(&lines_of(*shard))? {
-            // Entries of no room are in the lines alone.
+            // Entries outside rooms appear only in the JSON Lines files.
             let Ok(mut entry) = serde_json::from_str::<Entry>(&line?) else { continue };
             entry.present = files.get(shard).and_then(|of| of.get(&entry.index)).copied().unwrap_or_default();
             let room = rooms.at(&entry);
             writers.iter_mut().try_for_each(|writer| writer.take(room, &entry))?;
-            // Files take their time: whoever stops the export is heard between two mails.
+            // Attachments are slow to write, so let the export be cancelled between entries.
             yield_now().await;
         }
     }
@@ -245,7 +246,7 @@ async fn write_to(
 }
 
 impl OutputContext<'_> {
-    /// Begins a file below the folder, or goes on with it.
+    /// Opens a file in the format's directory. Truncates it if `truncate` is set, and otherwise appends.
     fn open(&self, name: &str, begins: bool) -> Result<OutputFile<'_>> {
         let name = format!("{}/{name}", self.folder);
         Ok(match (self.compared, self.export) {
@@ -255,7 +256,7 @@ impl OutputContext<'_> {
         })
     }
 
-    /// What an entry says, in words; then its number, and what was noted of it.
+    /// Describes an entry, followed by its production number, note and tags.
     fn in_words(&self, entry: &Entry) -> String {
         let mut said = describe::in_words(entry, self.people, self.changes);
         if matches!(entry.kind.as_str(), "joined" | "invited")
@@ -272,7 +273,7 @@ impl OutputContext<'_> {
         self.manifest.remarks.get(&entry.room)?.get(&entry.seq)
     }
 
-    /// Who could read an entry, but for whoever made it.
+    /// Returns the members who could read an entry, except its author.
     fn readers(&self, entry: &Entry) -> Vec<&str> {
         if entry.is_concealed() {
             return Vec::new();
@@ -281,7 +282,7 @@ impl OutputContext<'_> {
         members.map(|spell| spell.person.as_str()).filter(|person| *person != entry.actor).collect()
     }
 
-    /// The members who joined after an entry and could read it.
+    /// Returns the members who joined after an entry and could read it.
     fn later_readers(&self, entry: &Entry) -> BTreeSet<&str> {
         if entry.is_concealed() {
             return BTreeSet::new();
@@ -297,7 +298,7 @@ impl OutputContext<'_> {
         later
     }
 
-    /// Who was in a room when.
+    /// Returns a room's membership periods.
     fn members(&self, room: &str) -> &[Spell] {
         self.manifest.members.get(room).map_or(&[], Vec::as_slice)
     }

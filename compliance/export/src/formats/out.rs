@@ -10,19 +10,19 @@ use crate::error::Result;
 use crate::folder::Writer;
 use crate::sums;
 
-/// Files that are there, as far as they were compared.
+/// The progress and result of comparing rendered output with existing files.
 #[derive(Default)]
 pub(super) struct Comparison(Mutex<Files>);
 
 #[derive(Default)]
 struct Files {
-    /// Bytes of each that were compared.
+    /// The number of bytes compared so far in each file.
     bytes: BTreeMap<PathBuf, u64>,
     differ: BTreeSet<PathBuf>,
 }
 
 impl Comparison {
-    /// Which files below these folders are not what they were to be.
+    /// Returns a finding for each file in `folders` that differs, is missing or was added.
     pub(super) fn wrong(self, folder: &Path, folders: impl Iterator<Item = &'static str>) -> Result<Vec<String>> {
         let Files { bytes, mut differ } = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
         let folders: Vec<String> = folders.map(|name| format!("{name}/")).collect();
@@ -49,15 +49,15 @@ impl Comparison {
     }
 }
 
-/// A file that is being written, or compared with the existing one.
+/// A file that is being written, or compared with the existing file.
 pub(super) enum OutputFile<'a> {
     File(Writer<'a>),
-    /// The file is none if there is no such one.
+    /// Compares with the existing file. The reader is `None` if that file is missing.
     There(PathBuf, &'a Comparison, Option<BufReader<File>>),
 }
 
 impl<'a> OutputFile<'a> {
-    /// Goes on comparing where an earlier one has ended.
+    /// Opens a file for comparison, resuming where the previous comparison of it ended.
     pub(super) fn compare(path: PathBuf, compared: &'a Comparison) -> io::Result<Self> {
         let mut files = compared.0.lock().unwrap_or_else(PoisonError::into_inner);
         let from = *files.bytes.entry(path.clone()).or_default();

@@ -1,4 +1,4 @@
-//! The attachments of an e-mail: those files of its messages that are in the export's folder, up to a limit.
+//! The attachments of an e-mail: the message's files that are present in the export, up to a size limit.
 
 use std::io::{self, BufRead};
 
@@ -10,31 +10,32 @@ use crate::attached::place_of;
 use crate::error::{ErrorContext, ExportError, Result};
 use crate::folder::Folder;
 
-/// Bytes of all files in one mail. Base64 makes them a good third longer, and few programs open a mail of more than 100 MB.
+/// The maximum total size of the attachments in one e-mail. Base64 adds over a third, and few programs open an e-mail
+/// larger than 100 MB.
 pub(super) const MOST_BYTES: u64 = 70_000_000;
 
 /// A file in the export's folder, or a picture in an entry.
 pub(super) struct Part {
-    /// As its message names it.
+    /// The file's metadata from the message.
     pub(super) file: Attached,
-    /// Its place in the message, from 1 on.
+    /// The 1-based position in the message.
     place: usize,
-    /// Where it lies in the folder.
+    /// The path within the export.
     path: String,
-    /// A picture's bytes. It is not in the folder, and `path` only names it in archives.
+    /// A picture's bytes. A picture is not a file in the export, so `path` only names it in archives.
     embedded: Option<Vec<u8>>,
 }
 
-/// The files of a message that lie in the export's folder.
+/// A message's attachments that are present in the export.
 pub(super) struct Parts {
-    /// Those that its mail holds.
+    /// The files that are attached to the e-mail.
     pub(super) inside: Vec<Part>,
-    /// Those with which the mail would be too large.
+    /// The files that would make the e-mail too large.
     beside: Vec<Part>,
 }
 
 impl Parts {
-    /// Those of an entry: `most` bytes are inside.
+    /// Collects an entry's attachments, and attaches up to `max_bytes` of them.
     pub(super) fn of(entry: &Entry, most: u64) -> Self {
         let part = |(file, place): (Attached, usize)| {
             let path = place_of(&entry.room, entry.seq, place, &file.name);
@@ -54,12 +55,12 @@ impl Parts {
         Self { inside, beside }
     }
 
-    /// Bytes of those that are inside.
+    /// Returns the total size of the attached files.
     pub(super) fn bytes(&self) -> u64 {
         self.inside.iter().map(|part| part.file.bytes).sum()
     }
 
-    /// Where the others are, in words: lines to follow those that name all files.
+    /// Returns a note for each oversized file, with its path in the export.
     pub(super) fn told(&self) -> String {
         let line = |Part { place, path, .. }: &Part| {
             format!("\n[file {place} is too large to attach; see {path} in the export folder]")
@@ -83,12 +84,13 @@ impl Part {
         Some(Self { file, place: 0, path: format!("{:09}-{name}", entry.seq), embedded: Some(picture.data) })
     }
 
-    /// What it is called in an archive: two files of one name are told apart.
+    /// Returns the file's name in an archive, which is unique even if two attachments have the same name.
     pub(super) fn id(&self) -> String {
         self.path.rsplit('/').next().unwrap_or_default().to_owned()
     }
 
-    /// What people call it, as programs may take it for a file's name: no path, and nothing that turns a line or ends it.
+    /// Returns the display name, sanitised for use as a file name: without path separators, line breaks or
+    /// bidirectional control characters.
     pub(super) fn name(&self) -> String {
         let turns = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
         let name = self.file.name.replace(turns, " ").replace(['/', '\\', ':', '\u{2028}', '\u{2029}'], "_");
@@ -96,10 +98,10 @@ impl Part {
         if name.trim_matches('.').is_empty() { self.id() } else { name.to_owned() }
     }
 
-    /// Hands on what it holds, piece by piece.
+    /// Passes the file's content to `take` in chunks.
     ///
     /// # Errors
-    /// Somebody has changed it: mails say, and lines prove, what was sent.
+    /// Fails if the file cannot be read, or does not match the hash recorded in its message.
     pub(super) fn read(&self, export: Folder<'_>, mut take: impl FnMut(&[u8]) -> io::Result<()>) -> Result<()> {
         if let Some(bytes) = &self.embedded {
             return Ok(take(bytes)?);

@@ -10,7 +10,7 @@ const LINE_ENDS: [char; 7] = ['\n', '\r', '\u{b}', '\u{c}', '\u{85}', '\u{2028}'
 const BRACKETS: &str =
     "[\u{2045}\u{2308}\u{230a}\u{2772}\u{27e6}\u{298b}\u{298d}\u{298f}\u{3010}\u{3014}\u{301a}\u{ff3b}";
 
-/// Marks the lines of a message that could pass for a note, or for a marked line.
+/// Marks the lines of a message that could be mistaken for a note, or for a marked line.
 pub fn quote(text: &str) -> String {
     prefix_lines(text, MARK, |_, line| line.starts_with('|') || line.contains(|c| BRACKETS.contains(c)))
 }
@@ -25,7 +25,8 @@ pub(crate) fn note(text: &str) -> String {
     prefix_lines(text, MARK, |number, _| number > 0)
 }
 
-/// Indents the continuation lines of an entry in a transcript, so that none can pass for another user's entry.
+/// Indents the continuation lines of an entry in a transcript, so that they cannot be mistaken for another user's
+/// entry.
 pub(super) fn indent(text: &str) -> String {
     prefix_lines(text, "\t", |number, _| number > 0)
 }

@@ -1,4 +1,4 @@
-//! What pages and mails call a room, entry by entry.
+//! Determines the room names shown in pages and e-mails, as of each entry.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -8,12 +8,12 @@ use super::Entry;
 use crate::Manifest;
 use crate::people::People;
 
-/// A room, as far as pages and mails name it.
+/// A room's display information.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Room {
-    /// What people called it at the entry that is being written.
+    /// The name at the entry being written.
     pub(super) name: String,
-    /// What they called it at the end of the export.
+    /// The name at the end of the export.
     pub(super) last_name: String,
     pub(super) is_direct: bool,
 }
@@ -22,7 +22,7 @@ pub(super) struct Room {
 pub(super) struct Rooms<'a> {
     manifest: &'a Manifest,
     people: &'a People,
-    /// The later names of each room, by the seq from which on it had them.
+    /// The later names of each room, by the seq from which each applied.
     renamed: HashMap<String, BTreeMap<u64, String>>,
     current: HashMap<String, Room>,
 }
@@ -33,7 +33,8 @@ impl<'a> Rooms<'a> {
         Self { manifest, people, renamed, current: HashMap::new() }
     }
 
-    /// Takes in a line that may rename a room. All lines pass here first, since a page begins with the last name.
+    /// Records the line if it renames a room. All lines are passed here before rendering, since a page's heading uses
+    /// the last name.
     pub(super) fn take(&mut self, line: &str) {
         if line.contains("\"kind\":\"renamed\"")
             && let Ok(mut entry) = serde_json::from_str::<Entry>(line)
@@ -43,7 +44,7 @@ impl<'a> Rooms<'a> {
         }
     }
 
-    /// The room as it was called at its next entry.
+    /// Returns the room's display information as of `entry`.
     pub(super) fn at(&mut self, entry: &Entry) -> &Room {
         let renamed = self.renamed.get(&entry.room);
         let name_at = |seq| Some(renamed?.range(..=seq).next_back()?.1);
@@ -59,13 +60,15 @@ impl<'a> Rooms<'a> {
     }
 }
 
-/// The name that replaces the one in an erased entry.
+/// Returns the placeholder for the room name in an erased entry.
 fn erased_name(entry: &Entry) -> Option<String> {
     entry.room.parse().ok().filter(|_| entry.state == "erased").map(placeholder)
 }
 
-/// A room's first name, and whether it is a direct talk, by the first of its entries that is there: where only some are,
-/// the one with the name may be missing. Talks without a name are called by those who came before the seq `named_at`.
+/// Returns a room's first name, and whether it is a direct message.
+///
+/// `entry` is the room's first exported entry, which in a partial export may not be the entry that named it. An unnamed
+/// conversation is named after the users who joined before seq `named_at`.
 fn first_name(entry: &Entry, manifest: &Manifest, people: &People, named_at: u64) -> (String, bool) {
     let (name, is_direct, is_group) = match manifest.titles.get(&entry.room) {
         _ if entry.kind == "room_created" => {

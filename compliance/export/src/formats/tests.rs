@@ -20,7 +20,7 @@ const ANN: PersonId = PersonId::from_bytes([7; 16]);
 const BOB: PersonId = PersonId::from_bytes([6; 16]);
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
 
-/// A line with one value of content.
+/// Returns a line with one content field.
 fn line(seq: u64, kind: &str, name: &str, text: &str) -> String {
     let line = json!({
         "index": seq, "room": "05", "seq": seq, "time": format!("2026-03-0{seq}T10:00:00.000001Z"), "kind": kind, "actor": ANN.to_string(),
@@ -29,7 +29,7 @@ fn line(seq: u64, kind: &str, name: &str, text: &str) -> String {
     format!("{line}\n")
 }
 
-/// Of an export of one shard, in whose room these people are.
+/// Returns the manifest of a one-shard export whose room has these members.
 fn manifest(members: &[PersonId]) -> Manifest {
     let spell = |person: &PersonId| Spell {
         person: person.to_string(),
@@ -59,7 +59,7 @@ fn people(named: &[(PersonId, &str)]) -> People {
     directory.people(None)
 }
 
-/// A room whose name and texts try to be more than text.
+/// Writes an export of a room whose name and texts attempt header and HTML injection.
 async fn written() -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     let file = Attached {
@@ -85,7 +85,7 @@ async fn written() -> tempfile::TempDir {
     folder
 }
 
-/// What every format says of the file.
+/// Returns the attachment note that every format should contain.
 fn named() -> String {
     format!("[file of 9 bytes, SHA-256 {}] <b>plan.pdf", "08".repeat(32))
 }
@@ -94,13 +94,13 @@ fn heads(mail: &str) -> Vec<&str> {
     mail.split("\r\n\r\n").next().unwrap().split("\r\n").filter(|line| !line.starts_with(' ')).collect()
 }
 
-/// What the text of a mail says.
+/// Decodes the text body of an e-mail.
 fn said(mail: &str) -> String {
     let text = mail.split_once(mail::TEXT).unwrap().1.split("--").next().unwrap().replace("\r\n", "");
     String::from_utf8(data_encoding::BASE64.decode(text.as_bytes()).unwrap()).unwrap()
 }
 
-/// Lays a file where an export has it, and says how its message names it.
+/// Writes an attachment into an export, and returns its metadata.
 fn lay(export: &Path, seq: u64, place: usize, name: &str, held: &[u8]) -> Attached {
     let path = export.join(place_of("05", seq, place, name));
     fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -115,12 +115,12 @@ fn lay(export: &Path, seq: u64, place: usize, name: &str, held: &[u8]) -> Attach
     }
 }
 
-/// The first so many files of a message are there.
+/// Marks the first `files` attachments of a message as present.
 fn first(files: usize) -> FileStates {
     (1..=files).fold(FileStates::default(), |states, place| states.with(place, FileState::Clean))
 }
 
-/// The files that a reader in another language finds in a mail.
+/// Returns the attachments that an independent Python parser finds in an e-mail.
 fn found(mail: &Path) -> Vec<Value> {
     let reader = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/reader/mails.py");
     let read = Command::new("python3").arg("-B").arg(reader).arg(mail).output().expect("python3");
@@ -128,9 +128,9 @@ fn found(mail: &Path) -> Vec<Value> {
     String::from_utf8(read.stdout).unwrap().lines().map(|file| serde_json::from_str(file).unwrap()).collect()
 }
 
-// Promise exports-are-whole: What people have typed stays text in e-mails, pages and RSMF.
+// Promise exports-are-whole: User input stays plain text in e-mails, pages and RSMF.
 #[tokio::test]
-async fn what_people_typed_is_text_in_every_format() {
+async fn user_input_is_escaped_in_every_format() {
     let folder = written().await;
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
     let mail = read("eml/05/000000002.eml");
@@ -149,7 +149,7 @@ async fn what_people_typed_is_text_in_every_format() {
 
 // Promise exports-are-whole.
 #[tokio::test]
-async fn a_day_of_a_room_is_a_file_with_an_archive_that_others_can_open() {
+async fn rsmf_has_one_valid_archive_per_room_and_day() {
     let folder = written().await;
     let days: Vec<_> = fs::read_dir(folder.path().join("rsmf/05")).unwrap().map(|day| day.unwrap().path()).collect();
     assert_eq!(days.len(), 4);
@@ -170,7 +170,7 @@ async fn a_day_of_a_room_is_a_file_with_an_archive_that_others_can_open() {
 }
 
 #[tokio::test]
-async fn mails_hold_the_files_that_are_there_and_no_others() {
+async fn mails_attach_only_files_present_in_export() {
     let folder = tempfile::tempdir().unwrap();
     let export = folder.path();
     let binary: Vec<u8> = (0..=255).cycle().take(70_000).collect();
@@ -202,9 +202,9 @@ async fn mails_hold_the_files_that_are_there_and_no_others() {
     assert_eq!(mails.each_ref().map(|mail| found(mail)), [attached, archived]);
     let read = || mails.each_ref().map(|mail| fs::read_to_string(mail).unwrap());
     let before = read();
-    assert!(before.iter().all(|mail| said(mail).contains("] not judged.pdf")), "it is named");
+    assert!(before.iter().all(|mail| said(mail).contains("] not judged.pdf")), "an absent file is still named");
     write().await.unwrap();
-    assert!(read() == before, "a second run gives the same");
+    assert!(read() == before, "a second run gives the same output");
 
     fs::write(export.join("files/05/000000002-2.pdf"), "two").unwrap();
     let changed = write().await.unwrap_err().to_string();
@@ -212,7 +212,7 @@ async fn mails_hold_the_files_that_are_there_and_no_others() {
 }
 
 #[tokio::test]
-async fn a_production_has_numbers_notes_and_a_first_page() {
+async fn production_has_numbers_notes_and_index_page() {
     let folder = tempfile::tempdir().unwrap();
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
     let edit = line(3, "edit", "text", "Buy").replace("\"state\"", "\"target_seq\":2,\"state\"");
@@ -243,7 +243,7 @@ async fn a_production_has_numbers_notes_and_a_first_page() {
 }
 
 #[tokio::test]
-async fn the_first_page_lists_a_production_by_its_numbers() {
+async fn index_page_sorts_messages_by_production_number() {
     let folder = tempfile::tempdir().unwrap();
     let other_room = line(3, "message", "text", "second").replace("\"05\"", "\"06\"");
     let lines = line(2, "message", "text", "first") + &other_room + &line(4, "message", "text", "third");
@@ -256,7 +256,7 @@ async fn the_first_page_lists_a_production_by_its_numbers() {
 }
 
 #[test]
-fn what_would_make_a_mail_too_large_lies_beside_it() {
+fn oversized_files_are_referenced_instead_of_attached() {
     let (folder, people, manifest) = (tempfile::tempdir().unwrap(), people(&[]), manifest(&[]));
     let (changes, numbered) = (Changes::default(), EntryNumbers::default());
     let export = folder.path();
@@ -304,10 +304,10 @@ fn what_would_make_a_mail_too_large_lies_beside_it() {
     }
 }
 
-// Promise exports-are-whole: An export says of each message who could read it, by the names that they had at the time,
-// in every format.
+// Promise exports-are-whole: Every format lists the users who could read each message, under the names they had at the
+// time.
 #[tokio::test]
-async fn every_format_says_who_could_read_it_and_what_became_of_it() {
+async fn every_format_shows_readers_and_later_changes() {
     let folder = tempfile::tempdir().unwrap();
     let read = |name: &str| fs::read_to_string(folder.path().join(name)).unwrap();
     let mut seq = 0;
@@ -376,7 +376,7 @@ async fn every_format_says_who_could_read_it_and_what_became_of_it() {
 }
 
 #[tokio::test]
-async fn what_is_done_to_files_and_texts_is_said_in_words() {
+async fn scan_verdicts_and_expiries_are_described() {
     let folder = tempfile::tempdir().unwrap();
     let about = |line: String| line.replace("\"state\"", "\"target_seq\":2,\"state\"");
     let judged = about(line(3, "file_judged", "verdict", "1 infected 0\nClamAV 1.4\nEicar"));

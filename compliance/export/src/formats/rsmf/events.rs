@@ -1,5 +1,5 @@
 //! The RSMF events of one day. Edits, reactions and the deletion of a message of the same day are part of that
-//! message's event, as the format prescribes. A change to an older message is an event of its own.
+//! message's event, as the format prescribes. A change to an older message is a separate event.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -10,10 +10,10 @@ use crate::formats::describe::written;
 use crate::formats::parts::Part;
 use crate::formats::{Entry, OutputContext};
 
-/// Letters of a reaction, at most: so the format has it.
+/// The maximum length of a reaction in RSMF, in characters.
 const LETTERS: usize = 30;
 
-/// The events of one room on one day.
+/// Returns the events of one room on one day.
 pub(super) fn events(place: &OutputContext<'_>, day: &Day) -> Vec<Value> {
     let messages = day.entries.iter().filter(|(entry, _)| entry.kind == "message");
     let messages: HashMap<u64, &Entry> = messages.map(|(entry, _)| (entry.seq, entry)).collect();
@@ -47,12 +47,12 @@ pub(super) fn events(place: &OutputContext<'_>, day: &Day) -> Vec<Value> {
     found.into_iter().map(complete).collect()
 }
 
-/// An event without what was done to it.
+/// Builds an event without its edits and reactions.
 fn event(place: &OutputContext<'_>, entry: &Entry) -> Value {
     let came = |person: &str| {
         place.members(&entry.room).iter().any(|spell| spell.person == person && spell.from_seq == entry.seq)
     };
-    // Whom it is about comes or goes, whoever had it done.
+    // The participant of a join or leave event is the affected user, even if another user acted.
     let (kind, who) = match (entry.kind.as_str(), entry.person.as_deref()) {
         ("message", _) => ("message", &*entry.actor),
         ("joined", _) => ("join", &*entry.actor),
@@ -80,7 +80,7 @@ fn event(place: &OutputContext<'_>, entry: &Entry) -> Value {
     })
 }
 
-/// Adds what was done to a message, in its order.
+/// Adds a message's edits, reactions and deletion to its event, in order.
 fn belonging(place: &OutputContext<'_>, message: &Entry, done: &[&Entry], event: &mut Value) {
     let (mut text, mut edits, mut custom) = (message.text("text"), Vec::new(), Vec::new());
     let mut reactions: BTreeMap<String, Vec<&str>> = BTreeMap::new();

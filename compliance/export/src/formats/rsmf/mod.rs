@@ -1,4 +1,5 @@
-//! Relativity's Short Message Format 2.0: for each room and day a mail whose attachment `rsmf.zip` has `rsmf_manifest.json`, and files.
+//! Relativity's Short Message Format 2.0: one e-mail for each room and day. Its attachment `rsmf.zip` contains
+//! `rsmf_manifest.json` and the messages' files.
 
 mod events;
 
@@ -15,21 +16,22 @@ use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 use crate::zip::{self, crc32};
 
-/// Events and files of a mail: with more events Relativity asks for a part of its own, and an archive has room for 65,535 files.
+/// The maximum number of events and files per e-mail. Relativity recommends splitting above this many events, and a ZIP
+/// archive holds at most 65,535 files.
 const MOST: usize = 10_000;
 const BOUNDARY: &str = "hansard-rsmf";
 
 /// Writes the RSMF format, one e-mail for each room and day.
 pub(super) struct RsmfWriter<'a> {
     place: OutputContext<'a>,
-    /// Of each room the day that is not written yet.
+    /// The current, unwritten day of each room.
     rooms: BTreeMap<String, Day>,
 }
 
 struct Day {
     room: Room,
     entries: Vec<(Entry, Parts)>,
-    /// Files that it has, and their bytes.
+    /// The number of attached files, and their total size.
     files: (usize, u64),
 }
 
@@ -54,7 +56,7 @@ impl<'a> RsmfWriter<'a> {
             }
             participant
         });
-        // Who handed it over, or whose talk it is: whoever opened it, and is there.
+        // The custodian is the exported user, or else the earliest member who is a participant.
         let chosen = manifest.person.as_deref().filter(|person| there.contains(person));
         let custodian = chosen.or_else(|| {
             let opened = self.place.members(room).iter().map(|spell| spell.person.as_str());
@@ -100,7 +102,7 @@ impl<'a> RsmfWriter<'a> {
         let mut archive = zip::Archive::new(Base64Body::new(&mut out));
         archive.add("rsmf_manifest.json", archived.len() as u64, crc32(0, &archived))?.write_all(&archived)?;
         for part in day.entries.iter().flat_map(|(_, parts)| &parts.inside) {
-            // The checksum comes before what it is of.
+            // The ZIP header contains the checksum, so the file is read twice.
             let mut crc = 0;
             part.read(export, |piece| {
                 crc = crc32(crc, piece);
@@ -114,8 +116,9 @@ impl<'a> RsmfWriter<'a> {
         Ok(out.flush()?)
     }
 
-    /// Of a direct talk all who were ever in it, of a room those who were there at the day's first entry: so the format has it. Where nobody
-    /// knows, as where only some messages were chosen, those who did something.
+    /// Returns the conversation's participants as RSMF defines them: everyone who was ever in a direct message, or a
+    /// room's members at the day's first entry. If the membership is unknown, as in some partial exports, returns the
+    /// day's authors.
     fn there<'b>(&'b self, room: &str, day: &'b Day, first: &Entry) -> Vec<&'b str> {
         let spells = self.place.members(room).iter();
         let there =

@@ -1,4 +1,4 @@
-//! User-written content other than plain messages, in each format.
+//! Tests of user-written content other than plain messages, in each format.
 
 use data_encoding::BASE64;
 use tempfile::TempDir;
@@ -25,7 +25,7 @@ async fn export(entries: &[Value]) -> TempDir {
     folder
 }
 
-/// The paths of an entry's e-mail, the room's page and the first RSMF file.
+/// Returns the paths of an entry's e-mail, the room's page and the first RSMF file.
 fn paths(folder: &TempDir, seq: usize) -> [std::path::PathBuf; 3] {
     [format!("eml/{ROOM}/{seq:09}.eml"), format!("html/{ROOM}.html"), format!("rsmf/{ROOM}/2026-03-02-000000001.rsmf")]
         .map(|name| folder.path().join(name))
