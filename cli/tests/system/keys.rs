@@ -1,4 +1,4 @@
-//! The keys of tokens, fetched from a server that may rotate them, be down, be slow, or talk nonsense.
+//! Token keys from a JWKS server that rotates them, is down, is slow, or sends invalid responses.
 
 use std::time::{Duration, Instant};
 
@@ -12,13 +12,13 @@ use crate::harness::{
     shared,
 };
 
-/// Whether a hello with this token is answered by a welcome; if not, why.
+/// Sends a hello with this token. The error describes why the router refused it.
 async fn admitted(router: &Router, token: &str) -> Result<(), String> {
     let conn = Conn::open(Over::Grpc, router).await;
     Person::hello(conn, token.to_owned(), &[]).await.map(drop)
 }
 
-/// Tries until the router, which asks its key server at most every ten seconds, admits.
+/// Retries until the router accepts the token. A router fetches keys at most every ten seconds.
 async fn admitted_at_last(router: &Router, token: &str) {
     let deadline = Instant::now() + PATIENCE;
     while let Err(why) = admitted(router, token).await {
@@ -49,17 +49,17 @@ async fn rotation(authority: Option<Authority>) {
     server.answers(Answer::keys(&[&new]));
     let newest = Signer::new(dir.path(), "newest").token("carol");
     let asked = server.asked();
-    // A key that nobody knows makes the router ask, and a key that is not in the set any more is forgotten then.
+    // An unknown key makes the router fetch the set again, and drop the keys that are no longer in it.
     while server.asked() == asked {
         assert!(admitted(&extra.router, &newest).await.is_err());
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
-    assert!(admitted(&extra.router, &old.token("carol")).await.is_err(), "a key that was taken back");
+    assert!(admitted(&extra.router, &old.token("carol")).await.is_err(), "a withdrawn key is refused");
     admitted(&extra.router, &by_new).await.expect("the key in the set");
 }
 
-// Promise tokens-are-checked: Keys are fetched from a server over http on loopback and over https elsewhere, and new
-// ones need no restart.
+// Promise tokens-are-checked: Keys are fetched over HTTP on loopback and over HTTPS elsewhere, and new keys need no
+// restart.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keys_fetched_over_http_rotate_without_a_restart() {
     rotation(None).await;
@@ -71,14 +71,15 @@ async fn keys_fetched_over_https_rotate_without_a_restart() {
     rotation(Some(Authority::new())).await;
 }
 
-/// A router starts while its key server is in trouble, learns its keys when that is over, and keeps them when it comes back.
+/// Checks that a router starts while its key server is faulty, learns the keys once the server recovers, and keeps them
+/// when the fault returns.
 async fn trouble(answer: impl Fn(&Signer) -> Answer) {
     let dir = tempfile::tempdir().unwrap();
     let (good, never) = (Signer::new(dir.path(), "good"), Signer::new(dir.path(), "never"));
     let server = KeyServer::start("127.0.0.1:0", None, answer(&never)).await;
     let extra = ExtraRouter::start(shared(), &["--jwks", &server.url]);
     let failures = || metric(&extra.router.metrics, "hansard_router_jwks_failures_total");
-    assert!(failures() > 0, "the trouble is counted");
+    assert!(failures() > 0, "the failure is counted");
     let why = admitted(&extra.router, &good.token("carol")).await.unwrap_err();
     assert!(why.contains("PROVIDER_AWAY"), "the token may be good: {why}");
     server.answers(Answer::keys(&[&good]));
@@ -87,7 +88,7 @@ async fn trouble(answer: impl Fn(&Signer) -> Answer) {
     server.answers(answer(&never));
     let (asked, failed, by_never) = (server.asked(), failures(), never.token("carol"));
     let router = extra.router.clone();
-    // Hellos with an unknown key, until one made the router ask and all of them were refused.
+    // Send hellos with an unknown key, which are all refused, until one has caused a failed fetch.
     let unknown = tokio::spawn(async move {
         while metric(&router.metrics, "hansard_router_jwks_failures_total") == failed {
             let why = admitted(&router, &by_never).await.unwrap_err();
@@ -98,19 +99,19 @@ async fn trouble(answer: impl Fn(&Signer) -> Answer) {
     eventually("the router asks again", || server.asked() > asked).await;
     let began = Instant::now();
     admitted(&extra.router, &good.token("carol")).await.expect("a key that is known");
-    assert!(began.elapsed() < within(Duration::from_secs(5)), "a slow key server holds up whose key is known");
-    tokio::time::timeout(PATIENCE, unknown).await.expect("the trouble is counted again").unwrap();
+    assert!(began.elapsed() < within(Duration::from_secs(5)), "a slow key server delayed a known key");
+    tokio::time::timeout(PATIENCE, unknown).await.expect("the failure is counted again").unwrap();
     admitted(&extra.router, &good.token("carol")).await.expect("keys stay in use while they cannot be renewed");
 }
 
-// Promise tokens-are-checked: A key server that is down, fails, never answers, sends nonsense or too much, or has no
-// keys, changes nothing.
-/// All kinds beside each other: each waits for the router's next try.
+// Promise tokens-are-checked: The router keeps its keys if the key server is down, fails, hangs, or sends an invalid,
+// oversized or empty key set.
+/// The faults run concurrently, because each must wait for the router's next fetch.
 #[tokio::test(flavor = "multi_thread", worker_threads = 6)]
-async fn a_key_server_in_trouble_changes_nothing() {
+async fn faulty_key_server_does_not_affect_known_keys() {
     let padded = |signer: &Signer| match Answer::keys(&[signer]) {
         Answer::Ok(body) => Answer::Ok(body + &" ".repeat(256 << 10)),
-        _ => unreachable!("keys are an answer"),
+        _ => unreachable!("a key set is a successful response"),
     };
     let kinds = [
         tokio::spawn(trouble(|_| Answer::Error)),
@@ -119,12 +120,12 @@ async fn a_key_server_in_trouble_changes_nothing() {
         tokio::spawn(trouble(|_| Answer::keys(&[]))),
         tokio::spawn(trouble(padded)),
     ];
-    for (kind, ended) in ["fails", "is silent", "talks nonsense", "has no keys", "has too much"].iter().zip(kinds) {
+    for (kind, ended) in ["fails", "is silent", "sends HTML", "has no keys", "sends too much"].iter().zip(kinds) {
         ended.await.unwrap_or_else(|why| panic!("a key server that {kind}: {why}"));
     }
 }
 
-/// A call over plain gRPC.
+/// Makes a unary gRPC call, outside any session.
 async fn list_rooms(channel: Channel, token: &str) -> Result<(), tonic::Status> {
     let mut request = tonic::Request::new(ListRoomsRequest::default());
     request.metadata_mut().insert("authorization", format!("Bearer {token}").parse().unwrap());
@@ -133,8 +134,8 @@ async fn list_rooms(channel: Channel, token: &str) -> Result<(), tonic::Status> 
 
 // Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whoever_waits_for_a_key_server_takes_no_place_of_a_call() {
-    /// Together more than a router has places for.
+async fn calls_waiting_for_keys_do_not_block_other_calls() {
+    /// `CONNECTIONS * STREAMS` exceeds a router's limit on concurrent calls.
     const CONNECTIONS: usize = 17;
     const STREAMS: usize = 256;
     let dir = tempfile::tempdir().unwrap();
@@ -146,7 +147,8 @@ async fn whoever_waits_for_a_key_server_takes_no_place_of_a_call() {
     server.answers(Answer::Silence);
     let (asked, unknown) = (server.asked(), never.token("mallory"));
     let mut strangers = JoinSet::new();
-    // It is asked again some time after the last time; whoever comes while it does not answer waits, too.
+    // The router fetches keys again only after an interval. While that fetch hangs, other calls with an unknown key
+    // wait too.
     while server.asked() == asked {
         let (channel, token) = (channel().await, unknown.clone());
         strangers.spawn(async move { list_rooms(channel, &token).await });
@@ -160,7 +162,7 @@ async fn whoever_waits_for_a_key_server_takes_no_place_of_a_call() {
         }
     }
     let began = Instant::now();
-    list_rooms(channel().await, &good.token("carol")).await.expect("there are places");
+    list_rooms(channel().await, &good.token("carol")).await.expect("the router has capacity");
     assert!(began.elapsed() < within(Duration::from_secs(5)), "a call waited {:?}", began.elapsed());
     while let Some(refused) = strangers.join_next().await {
         assert!(refused.unwrap().is_err());
@@ -169,7 +171,7 @@ async fn whoever_waits_for_a_key_server_takes_no_place_of_a_call() {
 
 // Promise tokens-are-checked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_key_server_may_be_down_at_the_start_and_come_later() {
+async fn router_learns_keys_from_a_server_that_starts_later() {
     let dir = tempfile::tempdir().unwrap();
     let signer = Signer::new(dir.path(), "key");
     let port = Port::reserve();
@@ -184,7 +186,7 @@ async fn a_key_server_may_be_down_at_the_start_and_come_later() {
 
 // Promise tokens-are-checked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_key_server_that_cannot_prove_itself_gives_no_keys() {
+async fn key_server_with_untrusted_certificate_is_not_used() {
     let dir = tempfile::tempdir().unwrap();
     let signer = Signer::new(dir.path(), "key");
     let server = KeyServer::start("127.0.0.1:0", Some(&Authority::new()), Answer::keys(&[&signer])).await;
@@ -193,26 +195,27 @@ async fn a_key_server_that_cannot_prove_itself_gives_no_keys() {
     let extra = ExtraRouter::start(shared(), &["--jwks", &server.url, "--jwks-ca", ca.to_str().unwrap()]);
     let why = admitted(&extra.router, &signer.token("carol")).await.unwrap_err();
     assert!(why.contains("PROVIDER_AWAY"), "{why}");
-    assert_eq!(server.asked(), 0, "nothing was asked of a stranger");
+    assert_eq!(server.asked(), 0, "no request reaches an untrusted server");
     assert!(metric(&extra.router.metrics, "hansard_router_jwks_failures_total") > 0);
 }
 
-// Promise tokens-are-checked: A router that starts while the identity provider is away admits people by the keys that
-// other routers had within a day.
+// Promise tokens-are-checked: A router that starts while the identity provider is unreachable uses the keys that other
+// routers fetched within the last day.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_router_that_starts_while_the_provider_is_away_has_the_keys_that_others_had() {
+async fn new_router_uses_cached_keys_while_provider_is_down() {
     let dir = tempfile::tempdir().unwrap();
     let signer = Signer::new(dir.path(), "key");
     let server = KeyServer::start("127.0.0.1:0", None, Answer::keys(&[&signer])).await;
     let before = ExtraRouter::start(shared(), &["--jwks", &server.url]);
     admitted(&before.router, &signer.token("carol")).await.expect("the provider is there");
     server.answers(Answer::Error);
-    // A router tells the nodes of its keys a moment after it has them, and one that starts asks them once.
+    // A router reports its keys to the nodes shortly after fetching them, and a starting router asks the nodes only
+    // once.
     let deadline = Instant::now() + PATIENCE;
     loop {
         let early = ExtraRouter::start(shared(), &["--jwks", &server.url]);
         let Err(why) = admitted(&early.router, &signer.token("carol")).await else { break };
-        assert!(Instant::now() < deadline, "the nodes are never told of the keys: {why}");
+        assert!(Instant::now() < deadline, "the nodes never receive the keys: {why}");
     }
     let after = ExtraRouter::start(shared(), &["--jwks", &server.url]);
     admitted(&after.router, &signer.token("carol")).await.expect("the cluster remembers the keys");
@@ -220,19 +223,19 @@ async fn a_router_that_starts_while_the_provider_is_away_has_the_keys_that_other
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_issuer_that_the_provider_does_not_go_by_is_told_at_the_start() {
+async fn mismatched_issuer_is_reported_at_startup() {
     let dir = tempfile::tempdir().unwrap();
     let signer = Signer::new(dir.path(), "key");
-    // One document is the key set and what the provider says of itself.
-    let Answer::Ok(keys) = Answer::keys(&[&signer]) else { unreachable!("keys are an answer") };
+    // The same document serves as both the key set and the provider's discovery metadata.
+    let Answer::Ok(keys) = Answer::keys(&[&signer]) else { unreachable!("a key set is a successful response") };
     let server = KeyServer::start("127.0.0.1:0", None, Answer::Ok(keys.clone())).await;
     let origin = server.url.splitn(4, '/').take(3).collect::<Vec<_>>().join("/");
     server.answers(Answer::Ok(keys.replacen('{', &format!("{{\"issuer\":\"{origin}\","), 1)));
     let asked = server.asked();
     let right = ExtraRouter::start(shared(), &["--jwks", &server.url, "--issuer", &origin]);
-    eventually("it has asked for the keys and for the name", || server.asked() >= asked + 2).await;
+    eventually("the router has fetched the keys and the issuer", || server.asked() >= asked + 2).await;
     let wrong = ExtraRouter::start(shared(), &["--jwks", &server.url, "--issuer", &format!("{origin}/")]);
     let told = |extra: &ExtraRouter| metric(&extra.router.metrics, "hansard_router_issuer_wrong");
-    eventually("one slash too many is told", || told(&wrong) == 1).await;
+    eventually("the extra slash is reported", || told(&wrong) == 1).await;
     assert_eq!(told(&right), 0);
 }

@@ -1,4 +1,4 @@
-//! A company whose directory speaks LDAP: people sign in by the password that they have there, and whom it has, Hansard has.
+//! LDAP: users sign in with their directory password, and Hansard syncs the directory's users and groups.
 
 use std::{
     io::{Read, Write},
@@ -17,7 +17,7 @@ fn sign_in(browser: &Browser, site: &str, name: &str, password: &str) -> Page {
     browser.post(site, "/v1/sign-in/password", &json!({"name": name, "password": password}).to_string())
 }
 
-/// What a client command says to somebody who is signed in.
+/// Runs a client command with `token`. Returns stdout on success, and stderr on failure.
 fn run(token: &str, router: &ExtraRouter, args: &[&str]) -> Result<String, String> {
     let mut command = hansard();
     command.args(args).env("HANSARD_ROUTER", &router.router.grpc).env("HANSARD_TOKEN", token);
@@ -28,16 +28,16 @@ fn run(token: &str, router: &ExtraRouter, args: &[&str]) -> Result<String, Strin
     }
 }
 
-/// The groups whose names begin so.
+/// Lists the groups whose names start with `name`.
 fn groups(site: &str, token: &str, name: &str) -> serde_json::Value {
     let (bearer, url) = (format!("authorization: Bearer {token}"), format!("{site}/v1/call/PersonService/ListGroups"));
     Browser::new().ask(&["-H", &bearer, "-d", &json!({"query": name}).to_string(), &url]).json()
 }
 
-// Promise directory-is-followed: The company's directory checks passwords by LDAP, one router copies its people and
-// groups for all, and whoever leaves it is out at the next synchronisation.
+// Promise directory-is-followed: The directory checks passwords over LDAP, and one router syncs its users and groups
+// for the cluster. A user who is removed from it is locked out at the next sync.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_companys_directory_lets_its_people_in_and_keeps_them() {
+async fn ldap_users_sign_in_and_directory_changes_are_synced() {
     let (slapd, cluster) = (Slapd::start(PEOPLE), Cluster::start(&["--nodes", "1", "--routers", "1"]));
     let ca = slapd.ca();
     let start = |url: &str| {
@@ -46,12 +46,12 @@ async fn a_companys_directory_lets_its_people_in_and_keeps_them() {
         let settings = [&slapd.settings(url, &ca)[..], &often, &["--issuer", "", "--jwks", ""]].concat();
         ExtraRouter::start_with(&cluster, &settings, &[("HANSARD_LDAP_PASSWORD", "reader")])
     };
-    // One encrypts from the start, the other by StartTLS.
+    // One router uses LDAPS, and the other uses StartTLS.
     let mut routers = vec![start(&slapd.tls_url), start(&slapd.url)];
     let people = |routers: &[ExtraRouter]| -> u64 {
         routers.iter().map(|router| metric(&router.router.metrics, "hansard_router_ldap_people")).sum()
     };
-    eventually("the directory is taken over", || people(&routers) == PEOPLE as u64).await;
+    eventually("the directory is synced", || people(&routers) == PEOPLE as u64).await;
 
     let (ann, site) = (Browser::new(), routers[1].router.url.clone());
     for (name, password) in
@@ -64,54 +64,54 @@ async fn a_companys_directory_lets_its_people_in_and_keeps_them() {
     let operator = Browser::new();
     assert_eq!(sign_in(&operator, &site, "p1", "secret of p1").code, 204);
     let operator_token = operator.token(&site).unwrap();
-    assert!(run(&operator_token, &routers[1], &["cluster", "forecast"]).is_ok(), "by the directory's word");
+    assert!(run(&operator_token, &routers[1], &["cluster", "forecast"]).is_ok(), "the directory grants the operator role");
     assert!(run(&ann_token, &routers[1], &["cluster", "forecast"]).is_err());
     let found = run(&ann_token, &routers[0], &["people", "find", "person", "2000", "--output", "json"]).unwrap();
     assert!(found.contains("p2000@example.com") && found.contains("Engineer"), "{found}");
     eventually("the groups are there", || groups(&site, &ann_token, "supp")["groups"][0]["members"] == json!(PEOPLE))
         .await;
 
-    // Who leaves the company is out with the next look, and what they said stays.
+    // A deleted user is locked out at the next sync, and their messages remain.
     run(&ann_token, &routers[1], &["room", "create", "Bridges", "--public"]).unwrap();
     run(&ann_token, &routers[1], &["send", "Bridges", "it holds"]).unwrap();
     slapd.delete(&["p7".to_owned()]);
     let since = Instant::now();
     while ann.token(&site).is_ok() || run(&ann_token, &routers[0], &["room", "list"]).is_ok() {
-        assert!(since.elapsed() < PATIENCE, "who has left is still in");
+        assert!(since.elapsed() < PATIENCE, "the deleted user still has access");
     }
     assert!(since.elapsed() < within(Duration::from_secs(10)), "{:?}", since.elapsed());
     assert_eq!(sign_in(&ann, &site, "p7", "secret of p7").code, 401);
     let said = run(&operator_token, &routers[1], &["people", "find", "person", "7", "--output", "json"]).unwrap();
     assert!(said.contains("\"Person 7\""), "{said}");
 
-    // Only one of them looks, and the other goes on when it is gone.
+    // Only one router syncs, and the other takes over when that router is gone.
     let looks = |router: &ExtraRouter| metric(&router.router.metrics, "hansard_router_ldap_looks_total");
     assert_eq!(routers.iter().filter(|router| looks(router) > 0).count(), 1);
     let looking = routers.iter().position(|router| looks(router) > 0).unwrap();
     drop(routers.remove(looking));
     slapd.change(&format!("dn: {}\nchangetype: modify\nreplace: title\ntitle: Chief\n", dn("p9")));
     let found = || cluster.run("alice", 0, &["people", "find", "person", "9", "--output", "json"]);
-    eventually("the other one looks", || found().contains("Chief")).await;
+    eventually("the other router syncs", || found().contains("Chief")).await;
 
-    // Whoever empties a folder by mistake locks nobody out.
-    // They are deleted one by one, and a look that missed only the first few would take these for leavers.
+    // An accidental mass deletion locks out no user. The router is paused because the users are deleted one by one, and
+    // a sync that saw only the first few deletions would deactivate those users.
     cluster.signal(routers[0].router.pid, "STOP");
     slapd.delete(&(100..110).map(|number| format!("p{number}")).collect::<Vec<_>>());
     cluster.signal(routers[0].router.pid, "CONT");
     let held = || metric(&routers[0].router.metrics, "hansard_router_ldap_leavers_held");
-    eventually("it is told", || held() == 10).await;
+    eventually("the blocked deactivations are reported", || held() == 10).await;
     let stopped = cluster.run("alice", 0, &["operator", "stopped", "--output", "json"]);
     let stopped: serde_json::Value = serde_json::from_str(stopped.trim()).unwrap();
     assert_eq!(stopped["leavers"], json!(true), "{stopped}");
     cluster.run("alice", 0, &["operator", "release", stopped["person"].as_str().unwrap()]);
-    eventually("an operator says that it is right", || held() == 0).await;
+    eventually("the operator's release takes effect", || held() == 0).await;
 }
 
 // Promise sign-in-is-safe.
-// Promise directory-is-followed: At a domain controller people sign in by all names that Windows takes, and groups have
-// all the members that they have there.
+// Promise directory-is-followed: With Active Directory, users can sign in with every name format that Windows accepts,
+// and groups have all their members.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_a_domain_controller_people_and_groups_are_those_of_windows() {
+async fn active_directory_names_and_groups_work_as_in_windows() {
     let Some(domain) = Domain::start() else {
         println!("SKIPPED: this user cannot create a network namespace (unshare --net); run as root");
         return;
@@ -137,7 +137,7 @@ async fn at_a_domain_controller_people_and_groups_are_those_of_windows() {
     let must_change = come("p3", "Secret-of-p3");
     assert!(must_change.body.contains("must change your password first"), "{must_change:?}");
 
-    // [MS-ADA3], 2.120: members by their primary group are listed nowhere. Everybody is in Domain Users so.
+    // [MS-ADA3], 2.120: a group does not list the users whose primary group it is. That applies to all of Domain Users.
     let ann = Browser::new();
     assert_eq!(sign_in(&ann, site, "p1", "Secret-of-p1").code, 204);
     let token = ann.token(site).unwrap();
@@ -148,7 +148,8 @@ async fn at_a_domain_controller_people_and_groups_are_those_of_windows() {
     }
     assert!(run(&token, &router, &["cluster", "forecast"]).is_ok(), "an operator by a group within a group");
 
-    // Whoever tries passwords here locks nobody out of Windows; there, it would.
+    // Password guessing through Hansard does not lock the Windows account, although guessing directly at the domain
+    // does.
     let tries: Vec<u16> = (0..12).map(|_| come("p6", "wrong").code).collect();
     assert!(tries.starts_with(&[401]) && tries.ends_with(&[429]), "{tries:?}");
     assert!(domain.takes("p6@example.com", "Secret-of-p6"), "the account is locked");
@@ -158,15 +159,15 @@ async fn at_a_domain_controller_people_and_groups_are_those_of_windows() {
 
 // Promise bad-input-is-refused.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_directory_that_answers_garbage_ends_no_router() {
+async fn malformed_ldap_responses_do_not_crash_the_router() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("ldap://{}", listener.local_addr().unwrap());
     std::thread::spawn(move || {
-        // An answer that lacks its operation, and one that lacks its result.
+        // One response without its operation, and one without its result.
         let answers: [&[u8]; 2] = [&[0x30, 3, 2, 1, 1], &[0x30, 5, 2, 1, 1, 0x61, 0]];
         for (connection, answer) in listener.incoming().zip(answers.into_iter().cycle()) {
             let mut connection = connection.unwrap();
-            // Who asked may be gone.
+            // The client may have disconnected.
             let _ = connection.read(&mut [0; 1024]).and_then(|_| connection.write_all(answer));
         }
     });

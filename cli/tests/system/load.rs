@@ -1,10 +1,10 @@
-//! `hansard load users`: simulated people, with controller, workers and cluster as real processes.
+//! `hansard load users`: simulated users, with the controller, workers and cluster as real processes.
 
 use serde_json::Value;
 
 use crate::harness::{Cluster, hansard};
 
-/// No threshold is about time, so the machine's speed decides nothing.
+/// No threshold measures time, so the result does not depend on the machine's speed.
 const SCENARIO: &str = r#"
 count = 40
 sockets = 10
@@ -19,8 +19,8 @@ pace = { patience = "5m" }
 "#;
 
 #[test]
-fn staff_and_outsiders_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_router_dies() {
-    // A cluster for a load test insists on a real disk, which the usual place for temporary files may not be.
+fn load_scenario_loses_nothing_in_reconnect_storm_and_router_kill() {
+    // A load-test cluster requires a real disk, and the default temporary folder may be in memory.
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     std::fs::write(dir.path().join("small.toml"), SCENARIO).unwrap();
     let line = "load users --dev --nodes 1 --shards 2 --workers 2 --scenario small.toml --output json --report r.html";
@@ -62,7 +62,7 @@ fn staff_and_outsiders_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_
 }
 
 #[test]
-fn a_cluster_that_was_not_founded_for_load_tests_is_left_alone() {
+fn load_test_refuses_a_cluster_not_bootstrapped_for_it() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--no-files"]);
     let people = || cluster.run("alice", 0, &["people", "--output", "json"]);
     let (before, router) = (people(), &cluster.ready.routers[0]);

@@ -1,4 +1,4 @@
-//! What officers are told of those who look at the record, and of those who keep it.
+//! The audit events that record the actions of auditors and records officers.
 
 use std::io::Cursor;
 
@@ -13,15 +13,15 @@ use crate::{
     talk::client,
 };
 
-/// What was done for a case, the newest first.
+/// Returns a case's audit events, newest first.
 fn log(cluster: &Cluster, case: &str) -> Vec<Value> {
     let log = cluster.run("alice", 0, &["audit", "log", "--case", case, "--output", "json"]);
     log.lines().map(|deed| serde_json::from_str(deed).unwrap()).collect()
 }
 
-// Promise all-is-recorded: The record's log says what was seen, who agreed to what, and who ended it.
+// Promise all-is-recorded: The audit events say what was read, who approved what, and who ended it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_entry_of_a_look_says_what_was_seen() {
+async fn audited_access_records_what_was_read() {
     let cluster = shared();
     let [writer, auditor] = ["writer", "auditor"].map(|name| format!("{name}-{}", request_id()));
     let (fay, _) = (client(cluster, &writer).await, client(cluster, &auditor).await);
@@ -55,7 +55,7 @@ async fn the_entry_of_a_look_says_what_was_seen() {
 
 // Promise all-is-recorded.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_log_of_a_case_says_who_agreed_and_who_ended_what() {
+async fn case_log_records_who_requested_approved_and_closed() {
     let cluster = shared();
     let [writer, auditor] = ["writer", "auditor"].map(|name| format!("{name}-{}", request_id()));
     let (fay, _) = (client(cluster, &writer).await, client(cluster, &auditor).await);
@@ -83,16 +83,16 @@ async fn the_log_of_a_case_says_who_agreed_and_who_ended_what() {
     assert!(agreed.contains(hold) && !agreed.contains("hold_placed"), "{agreed}");
 }
 
-// Promise audits-are-scoped: How much is said is counted only once two people allow it, and told only of ten people or
-// more, so that no smaller figure can be derived.
+// Promise audits-are-scoped: Usage statistics need two people's approval, and cover only groups of ten or more users,
+// so that no smaller figure can be derived.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nobody_counts_how_much_is_said_unless_two_people_let_it() {
+async fn usage_statistics_require_an_approved_scope() {
     let cluster = shared();
     let (manager, case) = (format!("manager-{}", request_id()), request_id());
     client(cluster, &manager).await;
     let figures = |month: &str| {
         let ended = worker(cluster, &["figures", "--month", month, "--case", &case, "--reason", "quarter"]).output();
-        let ended = ended.expect("it runs");
+        let ended = ended.expect("the worker runs");
         (ended.status.code(), String::from_utf8_lossy(&[&ended.stdout[..], &ended.stderr].concat()).into_owned())
     };
     cluster.run("alice", 0, &["audit", "case", "open", &case, "How we work"]);
@@ -103,17 +103,17 @@ async fn nobody_counts_how_much_is_said_unless_two_people_let_it() {
     let (code, said) = figures("2020-02");
     assert!(
         code == Some(0) && said.contains("no anonymous statistics are available"),
-        "nobody has said anything then: {said}"
+        "that month has no messages: {said}"
     );
     let (code, said) = figures("2019-11");
     assert!(
         code == Some(3) && said.contains("audit scope give --figures-alone"),
-        "two people let others be counted: {said}"
+        "the scope does not cover that month: {said}"
     );
     let (code, said) = figures("2999-01");
     assert!(code == Some(3) && said.contains("after the month ends"), "{said}");
 
-    let read = cluster.try_run(&manager, 0, &["audit", "rooms", "--case", &case, "--reason", "who talks"]);
+    let read = cluster.try_run(&manager, 0, &["audit", "rooms", "--case", &case, "--reason", "who writes"]);
     assert_eq!(read.status.code(), Some(3), "{}", String::from_utf8_lossy(&read.stderr));
     assert!(log(cluster, &case).iter().any(|deed| deed["what"] == "anonymous statistics for 2020-02"));
     let scopes = cluster.run("alice", 0, &["audit", "scope", "list", "--case", &case]);

@@ -1,12 +1,12 @@
-//! The product as its users meet it: the real binary, real sockets, real processes.
+//! System tests: the real binary, with real sockets and processes.
 //!
-//! Every promise of `docs/contribute/promises.md` has tests, here or beside the code, that name it in a comment. A test that
-//! speaks to a router is written once, over [`harness::Conn`], and runs over gRPC and over WebSocket: `both!` makes
-//! the two.
+//! Every promise in `docs/contribute/promises.md` has tests, here or next to the code, that name it in a comment. A
+//! test of the session protocol is written once against [`harness::Conn`], and `both!` runs it over gRPC and over
+//! WebSocket.
 
-// What the harness offers is public to the modules beside it.
+// The harness uses `pub` for items that its sibling modules need.
 #![allow(unreachable_pub)]
-// A frame that was not wanted is handed back whole.
+// An unwanted frame is returned by value as the error.
 #![allow(clippy::result_large_err)]
 
 mod access;

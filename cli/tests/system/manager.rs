@@ -1,4 +1,4 @@
-//! What whoever answers for the company's Hansard asks of it: what waits, what a rule book would have stopped, and guests who go again.
+//! Oversight features for administrators: the backlog, policy dry runs, and guest accounts that expire.
 
 use std::time::Duration;
 
@@ -25,9 +25,9 @@ async fn backlog(who: &Client) -> Result<GetBacklogResponse, ClientError> {
     who.call("hansard.v1.ClusterService/GetBacklog", &GetBacklogRequest {}, None).await
 }
 
-/// All pages of a rehearsal, as one.
+/// Runs a policy dry run, and merges all its pages.
 async fn rehearse(who: &Client, text: &str) -> Result<RehearsePolicyResponse, ClientError> {
-    let look = Some(Look { case: "7".into(), reason: "the new wall".into() });
+    let look = Some(Look { case: "7".into(), reason: "the new barrier".into() });
     let mut request = RehearsePolicyRequest { text: text.to_owned(), days: 30, look, page_token: String::new() };
     let mut all = RehearsePolicyResponse::default();
     loop {
@@ -42,17 +42,17 @@ async fn rehearse(who: &Client, text: &str) -> Result<RehearsePolicyResponse, Cl
     }
 }
 
-// Promise audits-are-scoped: A rule book is rehearsed on what a scope shows, and on nothing else. Operators see how
-// much is held, and which worker stands still.
+// Promise audits-are-scoped: A policy dry run reads only the messages within a scope. Operators see how many messages
+// are held, and which worker is stalled.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_much_it_holds() {
+async fn policy_dry_run_is_scoped_and_backlog_is_reported() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     let (alice, rita, sam) =
         (client(&cluster, "alice").await, client(&cluster, "rita").await, client(&cluster, "sam").await);
     let room = rita.create_room("plans", "", Visibility::Private).await.expect("a room").id;
     rita.invite(&room, &sam.person(), Role::Member).await.expect("invited");
-    // More than is read at first of a room.
+    // Send more messages than the first read of a room returns.
     for number in 0..25 {
         rita.send(&room, if number == 0 { "Falcon begins" } else { "hello" }).await.expect("sent");
     }
@@ -61,9 +61,9 @@ async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_mu
     rita.send(&other, "Falcon, too").await.expect("sent");
 
     let book = format!("{WALL}{HOLDS}");
-    cluster.run("alice", 0, &["audit", "case", "open", "7", "A wall"]);
+    cluster.run("alice", 0, &["audit", "case", "open", "7", "A barrier"]);
     assert_eq!(reason(rehearse(&rita, &book).await), "NOT_OPERATOR");
-    assert!(rehearse(&alice, &book).await.is_err(), "an operator alone would learn by it what was said");
+    assert!(rehearse(&alice, &book).await.is_err(), "without a scope, a dry run would reveal content");
     let olga = cluster.issue(&["--subject", "olga", "--role", "operator"]);
     let as_olga = |args: &[&str]| {
         let done = cluster.command("alice", 0, args).env("HANSARD_TOKEN", &olga).output().unwrap();
@@ -72,7 +72,7 @@ async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_mu
     };
     let asked = as_olga(&["audit", "scope", "give", "alice", "--case", "7", "--room", &room, "--output", "json"]);
     let third = cluster.issue(&["--subject", "otto", "--role", "operator"]);
-    let mut confirm = cluster.command("alice", 0, &["audit", "confirm", asked["id"].as_str().expect("an act")]);
+    let mut confirm = cluster.command("alice", 0, &["audit", "confirm", asked["id"].as_str().expect("an approval id")]);
     assert!(confirm.env("HANSARD_TOKEN", third).output().unwrap().status.success());
     cluster.wait_applied();
     let found = rehearse(&alice, &book).await.expect("in scope");
@@ -81,7 +81,7 @@ async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_mu
     assert_eq!(split.room.as_ref().map(|room| &room.leaving[..]), Some(&[sam.person()][..]));
     assert_eq!((&*rule.name, &*rule.answer, rule.messages), ("Deals", "hold", 2));
     let log = cluster.run("alice", 0, &["audit", "log", "--case", "7"]);
-    assert!(log.contains("the new wall") && log.contains("policy dry run on the last 30 days"), "{log}");
+    assert!(log.contains("the new barrier") && log.contains("policy dry run on the last 30 days"), "{log}");
 
     assert_eq!(reason(backlog(&rita).await), "NOT_RECORDS_OFFICER");
     assert_eq!(backlog(&alice).await.expect("an operator").held.unwrap_or_default().messages, 0);
@@ -90,23 +90,23 @@ async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_mu
     let waits = backlog(&alice).await.expect("an operator");
     let held = waits.held.unwrap_or_default();
     assert!(held.messages == 1 && held.oldest.is_some(), "{waits:?}");
-    until("the keeper of files has begun", async || {
+    until("the files worker has started", async || {
         let workers = backlog(&alice).await.expect("an operator").workers;
         workers.iter().any(|worker| worker.name == "files@node1")
     })
     .await;
 
-    // A worker that has ended before the record's end is missed.
+    // A worker that exits before reaching the end of the audit log is reported as stalled.
     let mut export = worker(&cluster, &["export", "--live", "--name", "copy"]);
     let mut export = export.arg("--folder").arg(cluster.data().join("copy")).spawn().unwrap();
     let still = async || {
         let workers = backlog(&alice).await.expect("an operator").workers;
         workers.into_iter().find(|worker| worker.name == "copy").map(|worker| worker.still_seconds)
     };
-    until("it has begun", async || still().await.is_some()).await;
+    until("the export has started", async || still().await.is_some()).await;
     export.kill().and_then(|()| export.wait()).unwrap();
-    until("it stands still", async || {
-        // It may have begun with one shard alone.
+    until("the export is stalled", async || {
+        // The worker may have started on only one shard.
         sam.create_room("later", "", Visibility::Private).await.expect("a room");
         still().await > Some(0)
     })
@@ -121,9 +121,9 @@ async fn until(what: &str, holds: impl AsyncFn() -> bool) {
     }
 }
 
-// Promise revoked-within-a-second: A guest's account ends on its day, and only an operator brings it back.
+// Promise revoked-within-a-second: A guest's account expires on its end date, and only an operator can reactivate it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_guests_account_ends_on_its_day_until_an_operator_lets_them_in_again() {
+async fn guest_account_expires_until_an_operator_unlocks_it() {
     let cluster = shared();
     let (site, name, browser) = (&cluster.ready.routers[0].url, format!("gwen-{}", request_id()), Browser::new());
     let link = cluster.run("alice", 0, &["people", "invite", "Gwen", "--until", "2099-07-01T00:00:00Z"]);
@@ -138,7 +138,7 @@ async fn a_guests_account_ends_on_its_day_until_an_operator_lets_them_in_again()
     let past = cluster.try_run("alice", 0, &["people", "until", &name, "2001-01-01"]);
     assert!(String::from_utf8_lossy(&past.stderr).contains("is in the past"), "{past:?}");
     assert!(!cluster.try_run("bob", 0, &["people", "until", &name, "--never"]).status.success());
-    eventually("a time that is still to come is taken", || {
+    eventually("a future end time is accepted", || {
         let soon = (chrono::Utc::now() + chrono::Duration::seconds(3)).to_rfc3339();
         cluster.try_run("alice", 0, &["people", "until", &name, &soon]).status.success()
     })

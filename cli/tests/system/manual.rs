@@ -37,7 +37,7 @@ pub fn commands(page: &str) -> Vec<String> {
     found
 }
 
-/// The command where the machine of the page, with its user and folders, is this test's.
+/// Adapts a page's command to this test: removes `sudo`, and replaces the page's paths with the test's paths.
 fn here(typed: &str, places: &[(&str, String)]) -> String {
     let command = ["sudo -E -u hansard ", "sudo -u hansard ", "sudo -E ", "sudo "]
         .iter()
@@ -46,7 +46,7 @@ fn here(typed: &str, places: &[(&str, String)]) -> String {
     places.iter().fold(command.to_owned(), |command, (place, own)| command.replace(place, own))
 }
 
-/// Has a shard's replica stand on `node1`, from where the page moves it to `node4` of the same site.
+/// Ensures that a shard has a replica on `node1`, from which the page moves it to `node4` in the same site.
 async fn place_on_the_first(cluster: &Cluster, shard: &str) {
     let voters = || {
         let status = cluster.run("alice", 0, &["cluster", "status", "--output", "json"]);
@@ -56,7 +56,7 @@ async fn place_on_the_first(cluster: &Cluster, shard: &str) {
     let [first, last] = [0, 3].map(|node| cluster.ready.nodes[node].id);
     if voters().contains(&last) {
         cluster.run("alice", 0, &["cluster", "move", shard, "node4", "node1"]);
-        eventually("it has moved", || voters().contains(&first) && !voters().contains(&last)).await;
+        eventually("the replica has moved", || voters().contains(&first) && !voters().contains(&last)).await;
     }
 }
 
@@ -138,19 +138,19 @@ async fn every_command_of_the_operations_manual_works() {
         if typed.contains("make-secrets.sh ") && place("certificates").exists() {
             std::fs::remove_dir_all(place("certificates")).unwrap();
         }
-        // There is no systemd where tests run, and the node is one of this cluster's.
+        // The tests have no systemd, and the node to stop belongs to this cluster.
         if typed.starts_with("sudo systemctl stop ") {
             cluster.stop();
             continue;
         }
-        // It asks for nodes that do not run, and ends with 3 before anything is accepted.
+        // The command reports the missing nodes, and exits with status 3 because no data loss was accepted.
         let recovers = typed.contains("hansard recover ");
         if recovers {
             cluster.stop();
         }
         let mut shell = Command::new("sh");
         shell.args(["-c", &here(&typed, &places)]).current_dir(dir.path()).env("PATH", &path);
-        // A server's settings know no people.
+        // A server's settings must not include the client's router and token variables.
         if !typed.contains("--check-config") {
             shell.env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc).env("HANSARD_TOKEN", cluster.token("alice"));
         }

@@ -1,4 +1,4 @@
-//! Calls at the company's provider.
+//! Calls that are hosted by the company's meeting provider.
 
 use jsonwebtoken::{DecodingKey, Validation};
 use serde_json::{Value, json};
@@ -10,8 +10,8 @@ use crate::policy::{WALL, put_up, staff};
 
 const SECRET: &str = "a secret that Jitsi and the routers share";
 
-/// What Jitsi asks of a token by `doc/tokens.md` of lib-jitsi-meet: HS256, its app id as issuer, an audience, an end,
-/// and the meeting that the path names.
+/// Validates a meeting URL's token as Jitsi does (`doc/tokens.md` of lib-jitsi-meet): HS256, the app id as issuer, an
+/// audience, an expiry, and the meeting named in the path. Returns the claims.
 fn admitted_by_jitsi(url: &str) -> Value {
     let (meeting, token) = url.strip_prefix("https://meet.example/").unwrap().split_once("?jwt=").unwrap();
     let mut rules = Validation::default();
@@ -25,7 +25,7 @@ fn admitted_by_jitsi(url: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_members_get_into_a_call_and_each_is_on_the_record() {
+async fn only_members_can_join_a_call_and_joins_are_logged() {
     let settings = format!(
         "call_url = 'https://meet.example/{{meeting}}#config.a=1'
          call_link_hosts = ['*.zoom.example', 'meet.example']
@@ -50,10 +50,10 @@ async fn only_members_get_into_a_call_and_each_is_on_the_record() {
     ann.sees("history ops", &["started a call", &format!("joined the call {seq}")], &["jwt"]);
     cid.refused(&join, "ROOM_UNKNOWN");
 
-    // Who was removed knows the link and an old request, and gets no new token by either.
+    // A removed member knows the link and an old request id, but gets no new token with either.
     ann.run("room remove ops ben");
     ben.refused(&join, "ROOM_UNKNOWN");
-    eventually("a new token would end later", || admitted_by_jitsi(&ann.run(&join))["exp"] != claims["exp"]).await;
+    eventually("a new token would expire later", || admitted_by_jitsi(&ann.run(&join))["exp"] != claims["exp"]).await;
     assert_eq!(ben.run(&repeated), url);
     let link = format!("'https://meet.example/{}#config.a=1'", text(&claims["room"]));
     ben.room("own", &[]);
@@ -81,7 +81,7 @@ async fn only_members_get_into_a_call_and_each_is_on_the_record() {
 }
 
 #[test]
-fn there_are_no_calls_until_an_operator_sets_them_up() {
+fn calls_are_refused_until_configured() {
     let [ann] = newcomers(["ann"]);
     ann.room("ops", &[]);
     ann.refused("call start ops", "call_url");

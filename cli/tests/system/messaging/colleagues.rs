@@ -1,4 +1,4 @@
-//! The directory, faces, and the groups and emoji that people make.
+//! The directory, avatars, custom groups and custom emoji.
 
 use data_encoding::BASE64;
 use serde_json::json;
@@ -7,7 +7,7 @@ use super::{PICTURE, newcomers};
 use crate::harness::shared;
 
 #[test]
-fn colleagues_find_each_other_with_pictures_that_only_their_owners_change() {
+fn other_users_can_view_but_not_remove_avatars_and_emoji() {
     let [ann, ben] = newcomers(["ann", "ben"]);
     let profile = json!({"name": "Ann Lee", "title": "Glassblower", "office": "Denver", "timeZone": "America/Denver"});
     ann.api.ok("PersonService/SetProfile", profile);
@@ -17,17 +17,17 @@ fn colleagues_find_each_other_with_pictures_that_only_their_owners_change() {
     let get = |what: &str, file: &str| format!("{what} '{}'", folder.path().join(file).display());
     let svg = json!({"picture": BASE64.encode(b"<svg xmlns='http://www.w3.org/2000/svg'/>")});
     assert_eq!(ann.api.refusal("PersonService/SetFace", svg), "INVALID_ARGUMENT");
-    ann.refused("face set Cargo.toml", "not an image");
-    ann.run(&format!("face set '{PICTURE}'"));
+    ann.refused("avatar set Cargo.toml", "not an image");
+    ann.run(&format!("avatar set '{PICTURE}'"));
     ann.run(&format!("emoji add vase '{PICTURE}'"));
-    for line in [get(&format!("face get {ann}"), "face"), get("emoji get vase", "vase")] {
+    for line in [get(&format!("avatar get {ann}"), "face"), get("emoji get vase", "vase")] {
         let picture = std::fs::read(ben.run(&line)).unwrap();
         assert!(picture.len() <= 16 << 10 && (picture.starts_with(b"\x89PNG") || picture.starts_with(b"\xff\xd8")));
         ben.refused(&line, "cannot write");
     }
-    ben.refused(&format!("face remove {ann}"), "NOT_OPERATOR");
+    ben.refused(&format!("avatar remove {ann}"), "NOT_OPERATOR");
     shared().run("alice", 0, &["face", "remove", &ann.name]);
-    ben.refused(&get(&format!("face get {ann}"), "gone"), "no image found");
+    ben.refused(&get(&format!("avatar get {ann}"), "gone"), "no image found");
     ben.refused(&format!("emoji add vase '{PICTURE}'"), "NAME_TAKEN");
     ben.refused("emoji remove vase", "NOT_CREATOR");
     ann.run("emoji remove vase");
@@ -36,7 +36,7 @@ fn colleagues_find_each_other_with_pictures_that_only_their_owners_change() {
 
 // Promise counts-are-right.
 #[test]
-fn a_group_that_somebody_made_is_mentioned_by_its_name() {
+fn custom_group_can_be_mentioned_by_name() {
     let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
     ann.room("ops", &[&ben, &cid]);
     ann.refused(&format!("group create 'On Call' {ben}"), "BAD_NAME");

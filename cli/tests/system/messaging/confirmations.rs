@@ -1,11 +1,11 @@
-//! Messages that ask their readers for a yes.
+//! Read confirmations.
 
 use super::newcomers;
 use crate::harness::{eventually, request_id};
 
 // Promise confirmed-is-proved.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_writer_sees_who_has_not_confirmed_and_only_these_are_reminded() {
+async fn only_readers_who_have_not_confirmed_are_reminded() {
     let [ann, ben, cid, dan] = newcomers(["ann", "ben", "cid", "dan"]);
     let room = ann.room("all", &[&ben, &cid]);
     let seq = ann.seq("send all 'wear a helmet'");
@@ -27,12 +27,12 @@ async fn the_writer_sees_who_has_not_confirmed_and_only_these_are_reminded() {
     assert_eq!(cid.json("confirmations list all")[0]["acknowledgements"], "1");
 
     ann.run(&format!("confirmations ask all {seq} --until 2s"));
-    eventually("a reminder is on record", || ann.api.reads(&room, "acknowledgement_reminded")).await;
+    eventually("the reminder is recorded", || ann.api.reads(&room, "acknowledgement_reminded")).await;
     cid.sees("saved", &["wear a helmet", ", due"], &[]);
     for other in [&ann, &ben, &dan] {
         assert!(other.json("saved").is_empty() && other.json("confirmations").is_empty(), "{other}");
     }
-    eventually("the time is over", || cid.run("confirmations").contains("overdue")).await;
+    eventually("the confirmation is overdue", || cid.run("confirmations").contains("overdue")).await;
     cid.run(&confirm);
     ann.sees(&format!("confirmations who all {seq}"), &[&ben.name, &cid.name], &["not yet"]);
 

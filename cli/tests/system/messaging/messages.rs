@@ -1,4 +1,4 @@
-//! Who reacted, the mark "unread", the inbox, a room's files, forwards and quotes.
+//! Reactions, marking as unread, the inbox, a room's file list, forwards and quotes.
 
 use serde_json::json;
 
@@ -6,7 +6,7 @@ use super::{PICTURE, newcomers};
 
 // Promise counts-are-right.
 #[test]
-fn replies_and_reactions_reach_the_writer_and_the_read_mark_never_goes_back() {
+fn author_sees_replies_and_mark_unread_keeps_the_read_mark() {
     let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
     ann.room("ops", &[&ben, &cid]);
     let seq = ann.seq("send ops 'who has the key?'");
@@ -37,7 +37,7 @@ fn replies_and_reactions_reach_the_writer_and_the_read_mark_never_goes_back() {
 
 // Promise members-only.
 #[test]
-fn only_what_one_can_read_now_is_listed_among_files_or_forwarded() {
+fn file_lists_and_forwards_include_only_readable_messages() {
     let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
     let room = ann.room("ops", &[&ben]);
     let seq = ann.seq(&format!("send ops Monday --file '{PICTURE}'"));
@@ -47,13 +47,13 @@ fn only_what_one_can_read_now_is_listed_among_files_or_forwarded() {
     cid.sees("file list ops", &[], &["png"]);
     cid.refused(&format!("quote ops {seq} what"), "or you cannot read it");
 
-    ben.room("news", &[&cid]);
-    ben.run(&format!("forward ops {seq} news 'for you' --url https://chat.example.com/"));
+    ben.room("blog", &[&cid]);
+    ben.run(&format!("forward ops {seq} blog 'for you' --url https://chat.example.com/"));
     let copy = format!(
         "> [{ann}](https://chat.example.com/rooms/{room}/{seq}):\n> Tuesday\n> 📎 cluster-phone.png\n\nfor you"
     );
-    assert_eq!(cid.json("history news").last().unwrap()["text"], copy);
+    assert_eq!(cid.json("history blog").last().unwrap()["text"], copy);
     ann.run(&format!("redact ops {seq}"));
     assert!(ben.json("file list ops").is_empty());
-    ben.refused(&format!("forward ops {seq} news"), "or you cannot read it");
+    ben.refused(&format!("forward ops {seq} blog"), "or you cannot read it");
 }

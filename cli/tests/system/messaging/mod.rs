@@ -1,4 +1,4 @@
-//! What docs/use/command-line.md describes, by the commands that people type.
+//! The messaging features of docs/use/command-line.md, tested through the CLI.
 
 mod calls;
 mod colleagues;
@@ -19,7 +19,7 @@ use crate::harness::{Cluster, hansard, request_id, shared};
 
 pub(crate) const PICTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../web/test/pictures/cluster-phone.png");
 
-/// Somebody at a terminal. They are displayed as their name.
+/// A user who runs CLI commands. `Display` prints the user's name.
 struct User {
     name: String,
     api: Caller,
@@ -31,7 +31,7 @@ impl std::fmt::Display for User {
     }
 }
 
-/// People of the shared cluster whom no other test knows.
+/// Creates users with unique names in the shared cluster.
 fn newcomers<const N: usize>(names: [&str; N]) -> [User; N] {
     names.map(|name| User::new(shared(), &format!("{name}-{}", request_id())))
 }
@@ -66,19 +66,19 @@ impl User {
         self.run(&format!("{line} --output json")).lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    /// The seq of the entry that a command makes.
+    /// Runs a command, and returns the seq of the entry that it creates.
     #[track_caller]
     fn seq(&self, line: &str) -> String {
         text(&self.json(line)[0]["seq"])
     }
 
-    /// Asserts what a command prints, and what it does not.
+    /// Asserts that a command's output contains all of `present` and none of `absent`.
     #[track_caller]
     fn sees(&self, line: &str, present: &[&str], absent: &[&str]) {
         assert_has(&self.run(line), present, absent);
     }
 
-    /// A new private room with these members besides.
+    /// Creates a private room and invites `members`.
     fn room(&self, name: &str, members: &[&User]) -> String {
         self.api.room(name, "PRIVATE", &members.iter().map(|member| &member.api).collect::<Vec<_>>())
     }

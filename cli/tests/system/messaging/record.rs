@@ -1,4 +1,4 @@
-//! Group talks, new names, scheduled messages and confirmations in audits, holds, erasure and exports.
+//! Group DMs, renames, scheduled messages and read confirmations in audits, legal holds, erasure and exports.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -23,7 +23,7 @@ fn verify(folder: &Path) {
     }
 }
 
-/// The folder of a verified export in all formats.
+/// Exports in all formats, verifies the export, and returns its folder.
 #[track_caller]
 fn exported(cluster: &Cluster, name: &str, choice: &[&str]) -> PathBuf {
     let folder = cluster.data().join(name);
@@ -37,7 +37,7 @@ fn page(folder: &Path, room: &str) -> String {
     fs::read_to_string(folder.join(format!("html/{room}.html"))).unwrap()
 }
 
-/// The head and the decoded text of an entry's e-mail.
+/// Returns the headers and the decoded body of an entry's e-mail.
 fn mail(folder: &Path, room: &str, seq: &str) -> String {
     let mail = fs::read_to_string(folder.join(format!("eml/{room}/{seq:0>9}.eml"))).unwrap();
     let (head, body) = mail.split_once("\r\n\r\n").unwrap();
@@ -46,7 +46,7 @@ fn mail(folder: &Path, room: &str, seq: &str) -> String {
 
 // Promise exports-are-whole.
 #[test]
-fn exports_say_what_a_room_was_called_and_who_could_read_it() {
+fn exports_show_past_room_names_and_readers() {
     let cluster = Cluster::start(SMALL);
     let [ann, ben, cid, _dan] = ["ann", "ben", "cid", "dan"].map(|name| User::new(&cluster, name));
     let talk = ann.run("dm ben cid");
@@ -68,7 +68,7 @@ fn exports_say_what_a_room_was_called_and_who_could_read_it() {
     let direct = ann.run("dm cid");
     ann.run("send cid 'not yet said' --at 1d");
     cid.run("send ann 'own words' --at 1d");
-    cid.run(&format!("face set '{PICTURE}'"));
+    cid.run(&format!("avatar set '{PICTURE}'"));
     cid.run(&format!("emoji add rocket-fuel '{PICTURE}'"));
     for line in [
         "group create crew ann",
@@ -76,7 +76,7 @@ fn exports_say_what_a_room_was_called_and_who_could_read_it() {
         "group rename crew pilots",
         "group end pilots",
         "emoji remove rocket-fuel",
-        "face remove",
+        "avatar remove",
     ] {
         cid.run(line);
     }
@@ -103,7 +103,7 @@ fn exports_say_what_a_room_was_called_and_who_could_read_it() {
 // Promise holds-keep.
 // Promise erased-is-gone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erased_like_messages() {
+async fn confirmations_and_scheduled_messages_are_audited_held_and_erased() {
     let cluster = Cluster::start(SMALL);
     let [alice, ann, ben, cid, dana, erin] =
         ["alice", "ann", "ben", "cid", "dana", "erin"].map(|name| User::new(&cluster, name));
@@ -125,7 +125,7 @@ async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erase
     dana.sees(&confirmations, &["confirmation due by", "ben", "not yet"], &["late"]);
     alice.sees("audit log --case c1 --kind auditor_read", &["who knew", &room], &[]);
     let search = format!("audit search wine {LOOK}");
-    eventually("it is found", || String::from_utf8_lossy(&dana.try_run(&search).stdout).contains("scheduled")).await;
+    eventually("the scheduled message is indexed", || String::from_utf8_lossy(&dana.try_run(&search).stdout).contains("scheduled")).await;
     erin.sees(&search, &[], &["wine"]);
     erin.sees(&format!("audit read {room} {LOOK}"), &["no gifts", "home address"], &["wine"]);
 
@@ -146,9 +146,9 @@ async fn auditors_see_confirmations_and_scheduled_texts_which_are_held_and_erase
     );
 
     for who in [&ben, &cid] {
-        who.run(&format!("face set '{PICTURE}'"));
+        who.run(&format!("avatar set '{PICTURE}'"));
     }
-    eventually("it is sent", || ben.api.reads(&room, "phone number")).await;
+    eventually("the scheduled message is sent", || ben.api.reads(&room, "phone number")).await;
     let sent = ben.json("history ops").into_iter().find(|event| event["text"] == "phone number").unwrap();
     alice.run(&format!("audit erase {room} {} --ground asked", text(&sent["seq"])));
     alice.run("audit forget ben --ground asked");

@@ -1,11 +1,11 @@
-//! Group talks, and rooms that are renamed, archived, made private and share their history.
+//! Group DMs, and renaming, archiving, making private and sharing the history of rooms.
 
 use super::newcomers;
 use crate::harness::request_id;
 
 // Promise members-only.
 #[test]
-fn a_group_talk_goes_by_its_people_until_somebody_names_it() {
+fn group_dm_is_named_after_its_members_until_renamed() {
     let [ann, ben, cid, dan, others @ .., eighth] = newcomers(["ann", "ben", "cid", "dan", "eva", "fay", "gus", "hal"]);
     let talk = ann.run(&format!("dm {ben} {cid}"));
     let reopen = format!("dm {ben} {ann} --request-id {}", request_id());
@@ -19,7 +19,7 @@ fn a_group_talk_goes_by_its_people_until_somebody_names_it() {
     ben.run(&format!("room invite {talk} {dan}"));
     cid.run(&format!("send {talk} welcome"));
     dan.sees(&format!("history {talk}"), &["welcome"], &["gift"]);
-    assert_ne!(ann.run(&format!("dm {ben} {cid}")), talk, "the three are not alone there any more");
+    assert_ne!(ann.run(&format!("dm {ben} {cid}")), talk, "the old group DM now has a fourth member");
     assert_eq!(cid.run(&reopen), talk, "a retry returns the first result");
     for other in others {
         dan.run(&format!("room invite {talk} {other}"));
@@ -37,7 +37,7 @@ fn a_group_talk_goes_by_its_people_until_somebody_names_it() {
 
 // Promise roles-are-enforced.
 #[test]
-fn an_archived_room_is_read_and_takes_nothing_until_an_owner_brings_it_back() {
+fn archived_room_is_read_only_until_unarchived() {
     let [ann, ben, cid] = newcomers(["ann", "ben", "cid"]);
     ann.room("fair", &[&ben]);
     let seq = ben.seq("send fair 'hall 4'");
@@ -65,7 +65,7 @@ fn an_archived_room_is_read_and_takes_nothing_until_an_owner_brings_it_back() {
 
 // Promise members-only.
 #[test]
-fn a_room_that_was_made_private_shows_its_past_only_while_that_is_shared() {
+fn room_made_private_shows_newcomers_history_only_if_shared() {
     let [ann, ben, cid, dan, eva] = newcomers(["ann", "ben", "cid", "dan", "eva"]);
     let room = ann.run("room create plans --public");
     ann.run("send plans 'first thoughts'");
@@ -85,33 +85,33 @@ fn a_room_that_was_made_private_shows_its_past_only_while_that_is_shared() {
 }
 
 #[test]
-fn where_only_owners_post_the_others_reply_and_follow() {
+fn members_can_reply_and_follow_when_posting_is_restricted() {
     let [ann, ben] = newcomers(["ann", "ben"]);
-    ann.room("news", &[&ben]);
-    // The leader now remembers that he may post.
-    ben.run("send news hello");
-    ben.refused("room restrict-posting news", "NOT_ALLOWED");
-    ann.run("room restrict-posting news");
-    for line in ["send news mine", "send news mine --at 2h"] {
+    ann.room("blog", &[&ben]);
+    // This makes the leader cache Ben's permission to post.
+    ben.run("send blog hello");
+    ben.refused("room restrict-posting blog", "NOT_ALLOWED");
+    ann.run("room restrict-posting blog");
+    for line in ["send blog mine", "send blog mine --at 2h"] {
         ben.refused(line, "ONLY_OWNERS_POST");
     }
-    let seq = ann.seq("send news 'we move'");
-    ben.run(&format!("threads follow news {seq}"));
-    ann.run(&format!("reply news {seq} 'in May'"));
+    let seq = ann.seq("send blog 'we move'");
+    ben.run(&format!("threads follow blog {seq}"));
+    ann.run(&format!("reply blog {seq} 'in May'"));
     ben.sees("inbox", &["in May"], &[]);
     ben.sees("threads", &["we move"], &[]);
-    ann.run(&format!("threads unfollow news {seq}"));
-    ben.run(&format!("reply news {seq} good"));
+    ann.run(&format!("threads unfollow blog {seq}"));
+    ben.run(&format!("reply blog {seq} good"));
     assert!(ann.json("inbox").is_empty() && ann.json("threads").is_empty());
-    ben.run(&format!("reply news {seq} 'pay it?' --mention {ann}"));
-    ben.run(&format!("reply news {seq} 'do not'"));
+    ben.run(&format!("reply blog {seq} 'pay it?' --mention {ann}"));
+    ben.run(&format!("reply blog {seq} 'do not'"));
     ann.sees("inbox", &["pay it?", "do not"], &["good"]);
-    ann.run("room restrict-posting news --stop");
-    ben.run("send news mine");
+    ann.run("room restrict-posting blog --stop");
+    ben.run("send blog mine");
 }
 
 #[test]
-fn a_talk_with_oneself_is_the_same_each_time_and_no_other_room() {
+fn dm_with_oneself_is_one_dedicated_room() {
     let [ann] = newcomers(["ann"]);
     let other = ann.room("alone", &[]);
     let notes = ann.run(&format!("dm {ann}"));

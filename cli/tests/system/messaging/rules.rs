@@ -1,4 +1,4 @@
-//! The rule book holds for names, group talks, shared histories and scheduled messages.
+//! The policy also applies to names, group DMs, shared history and scheduled messages.
 
 use std::time::Duration;
 
@@ -23,18 +23,18 @@ words = ["acme"]
 answer = "ask"
 "#;
 
-/// Puts the wall and the content rules up, and waits until they are in force.
+/// Activates a policy with the information barrier and the content rules, and waits until it is enforced.
 async fn enforce(cluster: &Cluster) {
     put_up(cluster, &format!("{WALL}{WORDS}"));
     let probe = User::new(cluster, "probe");
     probe.room("probe", &[]);
-    eventually("the book is in force", || !probe.try_run("send probe falcon").status.success()).await;
+    eventually("the policy is enforced", || !probe.try_run("send probe falcon").status.success()).await;
 }
 
 // Promise walls-hold.
 // Promise content-is-judged-first.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_talk_name_or_history_leads_around_the_rule_book() {
+async fn group_dms_names_and_shared_history_cannot_bypass_the_policy() {
     let cluster = Cluster::start(SMALL);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     let [ann, ben, rita, sam] = ["ann", "ben", "rita", "sam"].map(|name| User::new(&cluster, name));
@@ -60,33 +60,34 @@ async fn no_talk_name_or_history_leads_around_the_rule_book() {
     ann.refused("room rename lab acme", "CONFIRM");
     ann.run("room rename lab acme --confirmed");
     ann.run("send acme 'call acme' --at 1s --confirmed");
-    eventually("the writer's yes still holds", || ben.api.reads(&room, "call acme")).await;
+    eventually("the confirmed message is sent", || ben.api.reads(&room, "call acme")).await;
 
     rita.run("group create chemists rita");
     rita.run(&format!("emoji add flask '{PICTURE}'"));
-    rita.run(&format!("face set '{PICTURE}'"));
+    rita.run(&format!("avatar set '{PICTURE}'"));
     for line in ["directory", "group list", "emoji list"] {
         ann.sees(line, &["rita"], &[]);
         sam.sees(line, &[], &["rita", "chemists", "flask"]);
     }
-    sam.refused(&format!("face get {} '{}'", rita.api.id, cluster.data().join("face").display()), "no image found");
+    sam.refused(&format!("avatar get {} '{}'", rita.api.id, cluster.data().join("face").display()), "no image found");
     rita.refused(&format!("group add chemists {}", sam.api.id), "PERSON_UNKNOWN");
 
-    // The company's groups keep their names, and take those that people have used.
+    // A company group's name cannot be reused, and a new company group overrides a custom group of the same name.
     ann.refused("group create research ben", "NAME_TAKEN");
     staff(&cluster, &[("Chemists", &[])]);
     ann.sees("group list", &["name conflict"], &[]);
     ann.refused("send acme hello --mention-group chemists", "use the group's id");
 }
 
-// Promise sent-when-due: A message is judged by the rules of the moment at which it is due.
+// Promise sent-when-due: A scheduled message is checked against the rules in force when it is due.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_may_not_be_said_any_more_is_not_sent() {
+async fn scheduled_message_is_not_sent_if_forbidden_when_due() {
     let in_time = judged_after(Duration::from_secs(4)).await || judged_after(Duration::from_secs(40)).await;
     assert!(in_time, "the rules could not be changed before the messages were due");
 }
 
-/// Schedules messages `lead` ahead, and forbids each in another way. False if a busy machine took longer for that.
+/// Schedules messages `lead` ahead, forbids each in a different way, and checks that none is sent. Returns false if a
+/// busy machine needed longer than `lead` for the setup.
 async fn judged_after(lead: Duration) -> bool {
     let cluster = Cluster::start(SMALL);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
@@ -114,8 +115,8 @@ async fn judged_after(lead: Duration) -> bool {
     }
     later(&ann, &room, "and harmless");
 
-    eventually("their time has come", || ann.api.reads(&room, "harmless")).await;
-    eventually("all are judged", || {
+    eventually("the messages are due", || ann.api.reads(&room, "harmless")).await;
+    eventually("the other messages are refused", || {
         [&ann, &rita].iter().flat_map(|who| who.json("scheduled")).all(|message| message["refusal"] != "")
     })
     .await;

@@ -1,4 +1,4 @@
-//! Messages that are sent later.
+//! Scheduled messages.
 
 use chrono::{Duration, Utc};
 use hansard_client::v1::GapReason;
@@ -10,12 +10,12 @@ use crate::harness::{Cluster, Item, Over, Person, eventually, shared};
 
 // Promise sent-when-due.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_member_learns_what_is_scheduled_before_it_is_sent() {
+async fn scheduled_message_is_hidden_from_members_until_sent() {
     let [ann, ben] = newcomers(["ann", "ben"]);
     let room = ann.room("ops", &[&ben]);
     let mut follower = Person::connect(shared(), Over::Grpc, 1, &ben.name).await;
     follower.follow(&room, 2).await;
-    let root = ben.seq("send ops news?");
+    let root = ben.seq("send ops anyone?");
     follower.next_event(&room).await;
     ann.refused(&format!("send ops hello --morning-of {ben}"), "time zone");
     ann.refused("send ops hello --at 400d", "send_at");
@@ -26,7 +26,7 @@ async fn no_member_learns_what_is_scheduled_before_it_is_sent() {
     assert_eq!(json!([unread["messages"], unread["mentions"], unread["replySeqs"]]), json!(["0", "0", []]));
 
     ann.run("send ops 'no merger'");
-    eventually("the index has come past it", || {
+    eventually("the later message is indexed", || {
         String::from_utf8_lossy(&ben.try_run("search merger").stdout).contains("no merger")
     })
     .await;
@@ -48,21 +48,22 @@ async fn no_member_learns_what_is_scheduled_before_it_is_sent() {
     ann.run(&format!("scheduled cancel ops {seq}"));
 
     let seq = ann.seq(&format!("reply ops {root} 'all is well' --at 1s --mention {ben}"));
-    eventually("it is sent", || ben.api.reads(&room, "all is well")).await;
+    eventually("the reply is sent", || ben.api.reads(&room, "all is well")).await;
     let sent = &ben.json("mentions")[0]["event"];
     assert_eq!(json!([sent["sender"], sent["threadSeq"]]), json!([ann.api.id, root]));
     ann.refused(&format!("scheduled cancel ops {seq}"), "NOT_SCHEDULED");
-    eventually("it has left the list", || ann.json("scheduled").is_empty()).await;
+    eventually("the schedule is empty", || ann.json("scheduled").is_empty()).await;
 }
 
 // Promise sent-when-due.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_is_sent_once_and_never_early_though_nodes_are_killed_and_restarted() {
+async fn scheduled_messages_are_sent_once_never_early_despite_restarts() {
     const MESSAGES: i64 = 8;
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1", "--no-search"]);
     let ann = User::new(&cluster, "ann");
     let (room, mut times) = (ann.room("ops", &[]), Vec::new());
-    // Each fault has messages of its own, which become due just before it and while it lasts. Their texts are their times.
+    // Each fault gets its own messages, which become due just before and during it. Each message's text is its due
+    // time.
     let mut schedule = || {
         for n in 1..=MESSAGES {
             let time = (Utc::now() + Duration::milliseconds(100 * n)).to_rfc3339();
@@ -79,7 +80,7 @@ async fn each_is_sent_once_and_never_early_though_nodes_are_killed_and_restarted
     schedule();
     cluster.restart();
     let ann = User::new(&cluster, "ann");
-    eventually("none waits any more", || ann.json("scheduled").is_empty()).await;
+    eventually("all messages are sent", || ann.json("scheduled").is_empty()).await;
     let sent: Vec<_> = ann.json("history ops").into_iter().filter(|event| event["kind"] == "message").collect();
     assert_eq!(sent.iter().map(|event| text(&event["text"])).collect::<Vec<_>>(), times);
     let micros = |time| chrono::DateTime::parse_from_rfc3339(&text(time)).unwrap().timestamp_micros();
