@@ -113,7 +113,7 @@ async fn provisional_messages_survive_on_a_device_or_on_the_offices_disks() {
     };
     assert_eq!(recover().status.code(), Some(3), "there was no failover yet");
     let loss = "messages written in the office bangalore between 2";
-    assert!(run(cluster, "operator1", BOSTON, "cluster rescue bangalore --gone").contains(loss));
+    assert!(run(cluster, "operator1", BOSTON, "cluster failover bangalore --gone").contains(loss));
     assert!(confirm_open_act(cluster).contains(loss));
     timeout(PATIENCE, dave.settled()).await.unwrap().unwrap();
     assert!(matches!(settlements.try_recv().unwrap().outcome, Settled::Resent(_)));

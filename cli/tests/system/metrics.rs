@@ -1,4 +1,4 @@
-//! What the processes show of themselves: every metric is explained, its labels are few, and the shards' figures are right.
+//! Metrics: every metric is documented, labels have low cardinality, and the per-shard values are correct.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use hansard_proto::v1::Visibility;
 
 use crate::harness::{Cluster, Over, Person, eventually, get, metric, ready, shared};
 
-/// Of shards, processes, nodes, sites, reasons and protocols; never of rooms, people and tokens.
+/// The allowed label names. None identifies a room, user or token.
 const LABELS: [&str; 15] = [
     "worker",
     "shard",
@@ -25,18 +25,18 @@ const LABELS: [&str; 15] = [
     "certificate",
 ];
 
-/// The metrics, by name without what a counter's or a histogram's samples append.
+/// Returns the names of the metric families, without the suffixes of counter and histogram samples.
 fn families(url: &str) -> BTreeSet<String> {
     let text = get(url, "/metrics").expect("metrics");
     text.lines().filter_map(|line| Some(line.strip_prefix("# TYPE ")?.split(' ').next()?.to_owned())).collect()
 }
 
-// Promise faults-are-visible: Every metric is explained, and its labels are few.
+// Promise faults-are-visible: Every metric is documented, and has few labels.
 #[test]
-fn every_metric_is_explained_and_every_explained_one_is_there() {
+fn exported_metrics_match_the_documented_metrics() {
     let cluster = shared();
     let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate/metrics.md")).unwrap();
-    // Name, kind, labels, meaning.
+    // The columns are name, kind, labels and meaning.
     let rows: Vec<Vec<&str>> = page
         .lines()
         .filter(|line| line.starts_with("| `"))
@@ -48,7 +48,7 @@ fn every_metric_is_explained_and_every_explained_one_is_there() {
         assert!(rows.iter().any(|row| row[0] == name), "{name} is not in docs/operate/metrics.md");
     }
     for row in rows {
-        // Those by reason show once there is one, and a scanner's where there is one.
+        // A metric by reason appears only after its first sample, and a scan metric only if there is a scanner.
         assert!(
             row[2] == "reason" || row[0].starts_with("hansard_scan_") || shown.contains(row[0]),
             "{} is in docs/operate/metrics.md but is not exported",
@@ -59,7 +59,7 @@ fn every_metric_is_explained_and_every_explained_one_is_there() {
 
 // Promise faults-are-visible.
 #[test]
-fn labels_name_no_room_person_or_token() {
+fn labels_identify_no_room_user_or_token() {
     let cluster = shared();
     for url in [&cluster.ready.nodes[0].metrics, &cluster.ready.routers[0].metrics] {
         for line in get(url, "/metrics").expect("metrics").lines().filter(|line| line.starts_with("hansard_")) {
@@ -72,17 +72,17 @@ fn labels_name_no_room_person_or_token() {
     }
 }
 
-// Promise faults-are-visible: The metrics of the shards' lags and terms are right.
+// Promise faults-are-visible: The shards' lag and term metrics are correct.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_follower_that_is_down_shows_as_replication_lag_and_an_election_as_a_term() {
+async fn metrics_show_replication_lag_and_new_terms() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1"]);
     let sum = |name: &str| -> u64 {
         let up = cluster.ready.nodes.iter().filter(|node| ready(&node.metrics));
         up.map(|node| metric(&node.metrics, name)).sum()
     };
-    // One shard and meta.
-    eventually("all is led", || sum("hansard_node_leaders") == 2).await;
-    eventually("nobody is behind", || sum("hansard_node_shard_replication_lag_entries") == 0).await;
+    // One data shard, and `meta`.
+    eventually("both shards have a leader", || sum("hansard_node_leaders") == 2).await;
+    eventually("no replica lags", || sum("hansard_node_shard_replication_lag_entries") == 0).await;
     let leads = |at: usize| metric(&cluster.ready.nodes[at].metrics, "hansard_node_leaders") > 0;
     let leaders: Vec<bool> = (0..3).map(leads).collect();
     let follower = leaders.iter().position(|leads| !leads).expect("three nodes, two leaders");
@@ -92,10 +92,10 @@ async fn a_follower_that_is_down_shows_as_replication_lag_and_an_election_as_a_t
     for n in 0..20 {
         alice.say(&room, &n.to_string()).await;
     }
-    eventually("the leader knows who is behind", || sum("hansard_node_shard_replication_lag_entries") >= 10).await;
+    eventually("the leader reports the lag", || sum("hansard_node_shard_replication_lag_entries") >= 10).await;
     eventually("the others apply all that is committed", || sum("hansard_node_shard_apply_lag_entries") == 0).await;
     cluster.restart_child(&format!("node{}", follower + 1));
-    eventually("it catches up", || sum("hansard_node_shard_replication_lag_entries") == 0).await;
+    eventually("the follower catches up", || sum("hansard_node_shard_replication_lag_entries") == 0).await;
 
     let survivor = (0..3).find(|at| *at != follower && leaders[*at]).expect("a leader");
     let other = (0..3).find(|at| *at != follower && *at != survivor).expect("a third");

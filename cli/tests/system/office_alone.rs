@@ -1,5 +1,5 @@
-//! A small cluster whose office in Boston is left alone, as all other nodes are frozen: who comes in there by which
-//! way, and what the rule book, backups and auditors make of it.
+//! The Boston office of a small cluster is isolated by freezing all other nodes. Covers each sign-in method, the
+//! policy, backups and the auditors' view.
 
 use std::time::Instant;
 
@@ -16,7 +16,7 @@ use crate::{
 
 const PASSWORD: &str = "a sentence to remember";
 
-/// The nodes outside Boston stand still until this is dropped.
+/// A guard that keeps the nodes outside Boston frozen, and resumes them on drop.
 struct Frozen<'a>(&'a Cluster);
 
 impl Frozen<'_> {
@@ -32,7 +32,7 @@ impl Drop for Frozen<'_> {
     }
 }
 
-/// Boston gets a shard, and the other two sites a copy of it: one of them as an observer.
+/// Gives Boston a home shard with a replica at each of the other two sites, one of which is an observer.
 async fn set_offices(cluster: &Cluster, alice: &Caller) {
     for (site, shards) in [("boston", "1"), ("denver", "0"), ("bangalore", "0")] {
         cluster.run("alice", 0, &["cluster", "office", "set", site, "--shards", shards, "--alone", "1h"]);
@@ -47,7 +47,7 @@ async fn set_offices(cluster: &Cluster, alice: &Caller) {
         let at_home = shard["voters"].as_array().map_or(0, |all| all.iter().filter(|id| is_in_boston(id)).count());
         shard["home"] == "boston" && at_home == 2 && shard["observers"][0].is_string()
     };
-    eventually("a shard is at home, and has an observer", || {
+    eventually("Boston has a home shard with an observer", || {
         let status = alice.ask("ClusterService/GetClusterStatus", json!({})).1;
         status["shards"].as_array().is_some_and(|shards| shards.iter().any(is_settled))
     })
@@ -79,7 +79,7 @@ fn a_backup_is_whole_beside_observers(cluster: &Cluster) {
     }
 }
 
-/// A router in Boston with every way to sign in, and people who have come by each of them.
+/// A router in Boston with every sign-in method enabled, and a known user for each method.
 struct Door {
     extra: ExtraRouter,
     site: String,
@@ -97,7 +97,7 @@ impl Door {
         let secrets = [("HANSARD_LDAP_PASSWORD", "reader"), ("HANSARD_OIDC_CLIENT_SECRET", Provider::SECRET)];
         let settings = [&own[..], &slapd.settings(&slapd.tls_url, &ca)].concat();
         let extra = ExtraRouter::start_with(cluster, &settings, &secrets);
-        eventually("the directory is taken over", || metric(&extra.router.metrics, "hansard_router_ldap_people") == 2)
+        eventually("the directory is synced", || metric(&extra.router.metrics, "hansard_router_ldap_people") == 2)
             .await;
         let site = extra.router.url.replace("127.0.0.1", "localhost");
 
@@ -115,7 +115,7 @@ impl Door {
         assert_eq!(ines.post(&site, "/v1/account/passkey/finish", &made.to_string()).code, 204);
 
         let door = Self { extra, site, provider, device, _slapd: slapd };
-        door.by_provider("zoe").token(&door.site).expect("she is known from now on");
+        door.by_provider("zoe").token(&door.site).expect("Zoe's first sign-in");
         door
     }
 
@@ -126,7 +126,7 @@ impl Door {
         browser
     }
 
-    /// Returns the browsers that are signed in.
+    /// Checks that known users can sign in by each method and new users cannot. Returns the signed-in browsers.
     async fn lets_known_people_in(&self) -> [Browser; 3] {
         let (site, [by_password, by_directory, by_passkey]) = (&self.site, [(); 3].map(|()| Browser::new()));
         for (browser, name, password) in [(&by_password, "ines", PASSWORD), (&by_directory, "p2", "secret of p2")] {
@@ -138,14 +138,14 @@ impl Door {
         let answer = self.device.answer(site, &by_passkey.post(site, "/v1/sign-in/passkey/begin", "{}").json());
         let page = by_passkey.post(site, "/v1/sign-in/passkey/finish", &answer.to_string());
         assert_eq!(page.code, 204, "{page:?}");
-        assert!(self.by_provider("stranger").token(site).is_err(), "nobody new comes in");
+        assert!(self.by_provider("stranger").token(site).is_err(), "an unknown user is refused");
 
         let zoe = self.by_provider("zoe");
         zoe.token(site).expect("the provider lets her in");
         let form = format!("logout_token={}", self.provider.logout_token("zoe", Provider::CLIENT, "{}"));
         let out = Browser::new().ask(&["--data-urlencode", &form, &format!("{site}/v1/sign-in/oidc/logout")]);
         assert_eq!(out.code, 200, "{out:?}");
-        eventually("the provider has ended the session of the cut", || zoe.token(site).is_err()).await;
+        eventually("the provider's logout ends the session", || zoe.token(site).is_err()).await;
 
         let all = [by_password, by_directory, by_passkey];
         all.iter().for_each(|browser| drop(browser.token(site).expect("a page's token")));
@@ -157,7 +157,7 @@ impl Door {
 // Promise alone-gives-nothing.
 // Promise walls-hold.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
+async fn isolated_office_signs_in_known_users_and_keeps_barriers() {
     let cluster = Cluster::start(&["--nodes", "4", "--routers", "1", "--shards", "2", "--no-search"]);
     let (alice, olga) = (Caller::new(&cluster, "alice"), Caller::operator(&cluster, "olga"));
     set_offices(&cluster, &alice).await;
@@ -172,8 +172,8 @@ async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
     sam.ok("RoomService/JoinRoom", json!({"room": news}));
     put_up(&cluster, &format!("common_rooms = [\"{news}\"]\n{WALL}"));
     a_backup_is_whole_beside_observers(&cluster);
-    // To say so, the office's copy catches up.
-    eventually("the room is within reach", || {
+    // The office's replica catches up in order to give this response.
+    eventually("the room is reachable", || {
         rita.refusal("RoomService/BranchRoom", json!({"room": news})) == "HOME_REACHABLE"
     })
     .await;
@@ -183,7 +183,7 @@ async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
     for router in [&cluster.ready.routers[0], &door.extra.router] {
         let says_alone =
             || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office has been isolated"));
-        eventually("the router says that its office is alone", says_alone).await;
+        eventually("the router reports the isolation", says_alone).await;
     }
     let browsers = door.lets_known_people_in().await;
     let [branch, sams] = [&rita, &sam].map(|who| {
@@ -199,28 +199,28 @@ async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
     let reads = |who: &Caller, room: &str| who.refusal("MessageService/ListPins", json!({"room": room})).is_empty();
     assert!(reads(&bot, &at_home));
     cluster.run("alice", 0, &["operator", "cut", "ada", "--reason", "a stolen laptop"]);
-    assert!(!reads(&bot, &at_home), "a bot reads nothing once its owner is cut off");
+    assert!(!reads(&bot, &at_home), "a bot reads nothing once its owner is suspended");
 
     drop(frozen);
     let cuts = || String::from_utf8(cluster.try_run("alice", 0, &["audit", "cuts"]).stdout).unwrap();
-    eventually("auditors see the cut, and its end", || {
+    eventually("auditors see the partition and its end", || {
         cuts().lines().any(|line| line.contains("boston has been isolated since") && !line.contains("not yet"))
     })
     .await;
     let refused = cluster.try_run("rita", 0, &["audit", "cuts"]);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("NOT_RECORDS_OFFICER"), "{refused:?}");
     for browser in &browsers {
-        eventually("a session of the cut goes on", || browser.token(&door.site).is_ok()).await;
+        eventually("a session from the isolation still works", || browser.token(&door.site).is_ok()).await;
     }
-    eventually("the line is back", || olga.refusal("AccountService/ListActs", json!({})).is_empty()).await;
-    // Each process finds out by itself that the line is back, and a rule book needs them all.
+    eventually("the link is restored", || olga.refusal("AccountService/ListActs", json!({})).is_empty()).await;
+    // Each process detects the restored link by itself, and activating a policy needs all of them.
     for metrics in cluster.ready.nodes.iter().map(|node| &node.metrics).chain([&cluster.ready.routers[0].metrics]) {
         let is_back = || get(metrics, "/readyz").is_some_and(|said| !said.contains("isolated"));
-        eventually("it no longer says that its office is alone", is_back).await;
+        eventually("the process no longer reports isolation", is_back).await;
     }
     put_up(&cluster, WALL);
     let writes = |who: &&Caller| {
         who.refusal("MessageService/SendMessage", json!({"room": branch, "text": "still here?"})).is_empty()
     };
-    eventually("the wall parts them in the branch too", || [&rita, &sam].into_iter().filter(writes).count() == 1).await;
+    eventually("the barrier also applies to the branch", || [&rita, &sam].into_iter().filter(writes).count() == 1).await;
 }

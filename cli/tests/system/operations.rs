@@ -1,4 +1,4 @@
-//! What operators do while people talk.
+//! Cluster operations under load: leader transfers, replica moves and decommissioning.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::{
     talk::{Talk, client},
 };
 
-/// Asks for the status until it satisfies `done`.
+/// Polls the cluster status until it satisfies `done`.
 async fn status_when(
     client: &Client,
     what: &str,
@@ -49,7 +49,7 @@ async fn twelve_shards_are_spread_over_three_sites_and_their_leaders_balanced() 
 
 // Promise moves-are-online.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_an_operator_places_is_shown_and_can_be_given_back() {
+async fn ordered_leader_is_shown_and_rebalance_clears_it() {
     let cluster = shared();
     let operator = client(cluster, "alice").await;
     let status = status_when(&operator, "led", |s| s.shards.iter().all(|shard| shard.leader != 0)).await;
@@ -64,7 +64,7 @@ async fn what_an_operator_places_is_shown_and_can_be_given_back() {
     let nobody = cluster.try_run("alice", 0, &["cluster", "transfer", &shard.name, "12345"]);
     assert!(!nobody.status.success() && String::from_utf8_lossy(&nobody.stderr).contains("no such node"));
     cluster.run("alice", 0, &["cluster", "rebalance"]);
-    status_when(&operator, "given back", |s| seen(s).ordered_leader == 0).await;
+    status_when(&operator, "rebalanced", |s| seen(s).ordered_leader == 0).await;
 }
 
 // Promise status-is-true: The status names the leader of each shard, whichever node leads `meta`.
@@ -95,24 +95,26 @@ async fn leaders_replicas_and_nodes_move_while_messages_flow() {
     let status = status_when(&operator, "moved", moved).await;
     talk.goes_on(10).await;
 
-    // The first and the last node share a site, of which one votes in meta: the other takes its place.
+    // The first and the last node share a site, and only one of them votes in `meta`. Move that replica to the other
+    // node.
     let shares = [0, 3].map(|node| cluster.ready.nodes[node].id);
     let meta = |s: &GetClusterStatusResponse| s.shards.iter().find(|shard| shard.name == "meta").unwrap().clone();
     let voters = meta(&status).voters;
     let [from, to] = if voters.contains(&shares[0]) { shares } else { [shares[1], shares[0]] };
     operator.transfer_leader("meta", from).await.expect("transferred");
-    status_when(&operator, "led by who is to go", |s| meta(s).leader == from).await;
-    operator.move_replica("meta", from, to).await.expect("it hands over, and another one goes on");
+    status_when(&operator, "led by the outgoing node", |s| meta(s).leader == from).await;
+    operator.move_replica("meta", from, to).await.expect("a new leader completes the move");
     let moved = |s: &GetClusterStatusResponse| meta(s).voters.contains(&to) && !meta(s).voters.contains(&from);
     status_when(&operator, "moved", moved).await;
     talk.goes_on(10).await;
 
-    // The two share the shards, too: who of them leads meta has no replica of some, and is to know all the same who leads these.
+    // The two nodes also split their site's shard replicas. The leader of `meta` therefore has no replica of some
+    // shards, but must still know their leaders.
     operator.transfer_leader("meta", to).await.expect("transferred");
     let heir = to;
     let all_led =
         |s: &GetClusterStatusResponse| meta(s).leader == heir && s.shards.iter().all(|shard| shard.leader != 0);
-    status_when(&operator, "led, as who leads meta knows", all_led).await;
+    status_when(&operator, "all leaders known to meta's leader", all_led).await;
 
     let leaver = cluster.ready.nodes[3].id;
     operator.decommission_node(leaver).await.expect("the intent is recorded");
@@ -123,7 +125,7 @@ async fn leaders_replicas_and_nodes_move_while_messages_flow() {
     };
     status_when(&operator, "decommissioned", gone).await;
     let process = format!("/proc/{}", cluster.ready.nodes[3].pid);
-    eventually("the node has ended by itself", || !std::path::Path::new(&process).exists()).await;
+    eventually("the node has exited", || !std::path::Path::new(&process).exists()).await;
     talk.goes_on(20).await;
     let outcome = talk.finish().await;
     assert!(outcome.acked > 100);

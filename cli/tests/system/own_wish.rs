@@ -1,4 +1,4 @@
-//! Nobody is kept in a room or brought back into one against their wish, and operators end what nobody else can.
+//! A user cannot be kept in a room or brought back against their wish. Operators can assign owners and close rooms.
 
 use hansard_client::{
     Client, ClientError, Item, Start,
@@ -16,7 +16,7 @@ async fn somebody(cluster: &Cluster, name: &str) -> (String, Client) {
     (subject, client)
 }
 
-/// The ids of a person's rooms.
+/// Returns the ids of a user's rooms.
 async fn listed(client: &Client, filter: RoomFilter) -> Vec<String> {
     let page = client.list_rooms(filter, 100, "").await.expect("rooms");
     page.rooms.into_iter().map(|room| room.id).collect()
@@ -28,7 +28,7 @@ fn refusal(result: Result<Commit, ClientError>) -> Option<String> {
 
 // Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_direct_talk_is_left_for_oneself_alone_and_all_is_there_when_it_is_opened_again() {
+async fn leaving_a_dm_hides_it_until_it_is_reopened() {
     let cluster = shared();
     let ((_, fay), (_, gus)) = (somebody(cluster, "fay").await, somebody(cluster, "gus").await);
     let room = fay.open_direct(&gus.person()).await.expect("a room").id;
@@ -37,7 +37,7 @@ async fn a_direct_talk_is_left_for_oneself_alone_and_all_is_there_when_it_is_ope
     while !matches!(follow.next().await, Some(Item::Event(_))) {}
     gus.leave(&room).await.expect("left");
     while follow.next().await.is_some() {}
-    fay.send(&room, "still there?").await.expect("she is not told");
+    fay.send(&room, "still there?").await.expect("Fay can still send");
     assert_eq!(listed(&gus, RoomFilter::Joined).await, Vec::<String>::new());
     assert_eq!(gus.unread(&[], 100, "").await.expect("counts").unread.len(), 0);
     assert_eq!(gus.history(&room, 0, 0, 10).await.expect("a page").events.len(), 3);
@@ -48,7 +48,7 @@ async fn a_direct_talk_is_left_for_oneself_alone_and_all_is_there_when_it_is_ope
 
 // Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_left_comes_back_by_joining_and_operators_name_owners_and_close_rooms() {
+async fn former_member_must_join_after_a_new_invitation() {
     let cluster = shared();
     let ((_, fay), (name, gus)) = (somebody(cluster, "fay").await, somebody(cluster, "gus").await);
     let room = fay.create_room("plans", "", Visibility::Private).await.expect("a room").id;
@@ -58,16 +58,16 @@ async fn who_left_comes_back_by_joining_and_operators_name_owners_and_close_room
     assert_eq!(refusal(gus.set_topic(&room, "no").await).as_deref(), Some("ROOM_UNKNOWN"));
     assert_eq!(listed(&gus, RoomFilter::Joined).await, Vec::<String>::new());
     assert_eq!(listed(&gus, RoomFilter::Invited).await, std::slice::from_ref(&room));
-    gus.join(&room).await.expect("by his own wish");
+    gus.join(&room).await.expect("Gus accepts the invitation");
 
     assert_eq!(refusal(fay.close_room(&room, "").await).as_deref(), Some("NOT_OPERATOR"));
     cluster.run("alice", 0, &["room", "owner", &room, &name, "--reason", "fay has left the company"]);
-    gus.set_role(&room, &fay.person(), Role::Guest).await.expect("he governs the room");
+    gus.set_role(&room, &fay.person(), Role::Guest).await.expect("Gus is an owner");
     cluster.run("alice", 1, &["room", "close", &room]);
-    let late = gus.send(&room, "too late").await.expect_err("it takes nothing more");
+    let late = gus.send(&room, "too late").await.expect_err("the room is closed");
     assert_eq!(late.reason(), Some("CLOSED_FOR_GOOD"));
     let kinds: Vec<_> = fay.history(&room, 5, 0, 10).await.expect("read").events.into_iter().map(|e| e.kind).collect();
     assert_eq!(kinds, ["owner_named", "role", "closed"]);
-    gus.leave(&room).await.expect("out of his lists");
+    gus.leave(&room).await.expect("a closed room can be left");
     assert_eq!(listed(&gus, RoomFilter::Joined).await, Vec::<String>::new());
 }

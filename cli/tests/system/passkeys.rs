@@ -1,4 +1,5 @@
-//! Passkeys, by an authenticator that counts no uses, as those of synced passkeys do (WebAuthn, 6.1 and 6.1.1).
+//! Passkeys, with an authenticator that has no signature counter, as is usual for synced passkeys (WebAuthn, 6.1 and
+//! 6.1.1).
 
 use aws_lc_rs::{
     digest::{SHA256, digest},
@@ -11,9 +12,9 @@ use serde_json::{Value, json};
 
 use crate::harness::{Browser, ExtraRouter, request_id, shared};
 
-/// Flags of the authenticator's data: the person is present and verified, and the key is backed up.
+/// The authenticator data flags of a sign-in: the user is present and verified, and the key is backed up.
 const USED: u8 = 0x1d;
-/// The same, and a new credential follows.
+/// The flags of a registration: the same, and attested credential data follows.
 const MADE: u8 = USED | 0x40;
 const ES256: i32 = -7;
 
@@ -40,7 +41,7 @@ impl Authenticator {
         Self { id: request_id(), key: EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).unwrap() }
     }
 
-    /// What a page at `site` sends when the passkey is made.
+    /// Returns the credential that a page at `site` sends to register the passkey.
     pub fn make(&self, site: &str, asked: &Value) -> Value {
         json!({"id": encoded(&self.id), "response": {
             "clientDataJSON": encoded(client_data("webauthn.create", site, asked)),
@@ -50,7 +51,7 @@ impl Authenticator {
         }})
     }
 
-    /// What it sends when the passkey is used.
+    /// Returns the assertion that a page at `site` sends to sign in with the passkey.
     pub fn answer(&self, site: &str, asked: &Value) -> Value {
         let said = client_data("webauthn.get", site, asked);
         let signed = [&data(USED)[..], digest(&SHA256, said.as_bytes()).as_ref()].concat();
@@ -64,7 +65,7 @@ impl Authenticator {
 
 // Promise sign-in-is-safe.
 #[test]
-fn an_answer_of_a_passkey_is_good_once_and_its_device_is_told_that_it_has_one() {
+fn passkey_assertion_cannot_be_replayed() {
     let (name, device) = (format!("zoe-{}", request_id()), Authenticator::new());
     let extra = ExtraRouter::start(shared(), &["--passwords", "true", "--demo-people", &name]);
     let site = extra.router.url.replace("127.0.0.1", "localhost");

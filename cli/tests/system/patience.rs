@@ -1,4 +1,4 @@
-//! What a router puts up with: clients that do not read, and nodes that say nothing.
+//! A router's timeouts for clients that do not read, and for nodes that do not respond.
 
 use std::time::{Duration, Instant};
 
@@ -12,22 +12,22 @@ use crate::{
 
 both! {
     // Promise clients-are-isolated.
-    a_client_that_reads_nothing_for_30_s_is_cut_and_holds_nobody_up,
+    stalled_client_is_dropped_after_30_s_without_delaying_others,
 }
 
-/// Sends under way at a time.
+/// The number of sends in flight at a time.
 const BATCH: u64 = 32;
 
-async fn a_client_that_reads_nothing_for_30_s_is_cut_and_holds_nobody_up(over: Over) {
+async fn stalled_client_is_dropped_after_30_s_without_delaying_others(over: Over) {
     let cluster = shared();
-    // A router for each protocol, so that each counts its own.
+    // Each protocol uses its own router, so that the two tests have separate counters.
     let router = usize::from(over != Over::Grpc);
     let metrics = &cluster.ready.routers[router].metrics;
     let cut = || metric(metrics, "hansard_router_sessions_ended_total{reason=\"CLIENT_STALLED\"}");
     let before = cut();
     let mut alice = Person::connect(cluster, over, router, "alice").await;
     let room = alice.create_room("stalled", Visibility::Public).await.id;
-    // Somebody of this test alone: whose soft state nobody else changes.
+    // A unique user, whose soft state no other test changes.
     let reader = format!("reader-{}", request_id());
     let mut stalled = Person::connect(cluster, over, router, &reader).await;
     let mut witness = Person::connect(cluster, over, router, &reader).await;
@@ -35,7 +35,7 @@ async fn a_client_that_reads_nothing_for_30_s_is_cut_and_holds_nobody_up(over: O
     stalled.follow(&room, 0).await;
     witness.follow(&room, 0).await;
     witness.events(&room, 1, 2).await;
-    // Some 16 MB: far beyond the buffers of sockets, protocols and the router.
+    // About 16 MB, far more than the socket, protocol and router buffers hold.
     let (text, mut last) = ("x".repeat(16_000), 2);
     while last < 1_000 {
         for _ in 0..BATCH {
@@ -48,17 +48,18 @@ async fn a_client_that_reads_nothing_for_30_s_is_cut_and_holds_nobody_up(over: O
         witness.events(&room, last + 1, last + BATCH).await;
         last += BATCH;
     }
-    // From here on everything that could be read was; the thirty seconds have begun.
+    // The buffers are now full, so the 30 s timeout has started.
     let began = Instant::now();
     while cut() == before {
-        assert!(began.elapsed() < PATIENCE, "it is never cut");
+        assert!(began.elapsed() < PATIENCE, "the stalled client is never disconnected");
         let said = Instant::now();
         last = alice.say(&room, "still talking").await.seq;
         assert_eq!(witness.next_event(&room).await.seq, last);
-        assert!(said.elapsed() < within(Duration::from_secs(5)), "one that does not read holds others up");
+        assert!(said.elapsed() < within(Duration::from_secs(5)), "the stalled client delays others");
         tokio::time::sleep(Duration::from_millis(250)).await;
     }
-    // What was on its way still comes, in order and without a hole; then the end. The rest comes after the cursor.
+    // The buffered events still arrive, in order and without a hole, and then the session ends. Resuming from the
+    // cursor delivers the rest.
     let mut heard = 0;
     while let Ok(frame) = stalled.conn.recv().await {
         match frame {
@@ -70,23 +71,23 @@ async fn a_client_that_reads_nothing_for_30_s_is_cut_and_holds_nobody_up(over: O
             other => assert!(matches!(other, Down::Followed(_)), "{other:?}"),
         }
     }
-    assert!(heard < last, "it was cut before it had everything");
+    assert!(heard < last, "the stalled client missed some events");
     let mut back = Person::resume(cluster, over, router, &reader, &[(&room, heard)]).await;
     back.events(&room, heard + 1, last).await;
 }
 
-// Promise protocol-is-enough: A WebSocket lives as long as the other end answers Pings, or sends its own; a client that
-// was silent for too long is asked to connect again.
-/// Browsers and libraries answer Pings by themselves; a hidden page's own timers hardly run.
+// Promise protocol-is-enough: A WebSocket stays open while the client responds to pings or sends its own. A client that
+// was silent for too long is asked to reconnect.
+/// Browsers and libraries respond to pings automatically, whereas a hidden page's own timers hardly run.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_websocket_that_answers_pings_alone_outlives_a_minute() {
+async fn websocket_that_only_answers_pings_stays_open() {
     let mut quiet = Person::connect(shared(), Over::WebSocketJson, 0, "quiet").await;
-    assert!(quiet.conn.poll(Duration::from_secs(70)).await.is_none(), "it stands, and nothing came");
+    assert!(quiet.conn.poll(Duration::from_secs(70)).await.is_none(), "the session is open and idle");
     quiet.conn.send(Up::Ping(Ping { nonce: 7 })).await;
     quiet.frame(|frame| matches!(frame, Down::Pong(pong) if pong.nonce == 7).then_some(())).await;
 }
 
-/// Whether a hello is answered by a welcome; if not, why.
+/// Sends a hello with this token. The error describes why the router refused it.
 async fn admitted(cluster: &Cluster, token: &str) -> Result<(), String> {
     let conn = Conn::open(Over::WebSocketJson, &cluster.ready.routers[0]).await;
     Person::hello(conn, token.to_owned(), &[]).await.map(drop)
@@ -94,7 +95,7 @@ async fn admitted(cluster: &Cluster, token: &str) -> Result<(), String> {
 
 // Promise revoked-within-a-second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_router_that_hears_of_no_node_admits_nobody_after_10_s_and_closes_after_30_s() {
+async fn router_without_nodes_refuses_at_10_s_and_closes_at_30_s() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1"]);
     let token = cluster.token("alice");
     let grpc = Person::connect(&cluster, Over::Grpc, 0, "alice").await;
@@ -114,10 +115,10 @@ async fn a_router_that_hears_of_no_node_admits_nobody_after_10_s_and_closes_afte
             silent.elapsed()
         })
     });
-    // The last news was at most a second old; who is known can come in on it for a while.
+    // The router's last update was at most a second old, and known users are admitted on that basis for a while.
     let why = loop {
         match admitted(&cluster, &token).await {
-            Ok(()) => assert!(silent.elapsed() < within(Duration::from_secs(15)), "admitted on stale news"),
+            Ok(()) => assert!(silent.elapsed() < within(Duration::from_secs(15)), "admitted on stale data"),
             Err(why) => break why,
         }
         tokio::time::sleep(Duration::from_millis(200)).await;
@@ -133,7 +134,7 @@ async fn a_router_that_hears_of_no_node_admits_nobody_after_10_s_and_closes_afte
     }
     let deadline = Instant::now() + PATIENCE;
     while admitted(&cluster, &token).await.is_err() {
-        assert!(Instant::now() < deadline, "nobody is admitted though the nodes are back");
+        assert!(Instant::now() < deadline, "still refused although the nodes are back");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
     eventually("the router is ready", || ready(&cluster.ready.routers[0].metrics)).await;

@@ -1,4 +1,4 @@
-//! People who come and go: invitations, tokens of the cluster's own, operators, and what the company's directory says by SCIM.
+//! The account lifecycle: invitations, cluster-issued tokens, operators, and SCIM provisioning.
 
 use std::{
     io::{Read, Write},
@@ -14,12 +14,12 @@ use crate::harness::{Cluster, Conn, Over, Person, Router, hansard, request_id, s
 
 const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
 
-/// A request to a router's HTTP front; the answer's status and JSON.
+/// Sends an HTTP request to the first router, and returns the response's status and JSON body.
 pub(crate) fn http(cluster: &Cluster, method: &str, path: &str, token: &str, body: &Value) -> (u16, Value) {
     http_at(&cluster.ready.routers[0], method, path, token, body)
 }
 
-/// The same at any router.
+/// Like [`http`], for any router.
 pub(crate) fn http_at(router: &Router, method: &str, path: &str, token: &str, body: &Value) -> (u16, Value) {
     let address = router.ws.trim_start_matches("ws://").split('/').next().unwrap();
     let mut stream = TcpStream::connect(address).unwrap();
@@ -37,7 +37,7 @@ pub(crate) fn http_at(router: &Router, method: &str, path: &str, token: &str, bo
     (status, serde_json::from_str(body).unwrap_or_default())
 }
 
-/// A token of the company's directory.
+/// Creates a SCIM provisioning token.
 pub(crate) fn provisioner(cluster: &Cluster) -> String {
     cluster.run("alice", 0, &["token", "create", "directory", "--scope", "provision"]).trim().to_owned()
 }
@@ -47,9 +47,9 @@ async fn admitted(token: &str) -> Result<Person, String> {
     Person::hello(conn, token.to_owned(), &[]).await
 }
 
-// Promise revoked-within-a-second: A token that the cluster itself has issued ends within a second, at all routers.
+// Promise revoked-within-a-second: Ending a cluster-issued token takes effect within a second, at all routers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_token_of_the_clusters_own_opens_sessions_and_ends_within_a_second() {
+async fn cluster_issued_token_works_until_it_is_ended() {
     let cluster = shared();
     let made: Value =
         serde_json::from_str(&cluster.run("bob", 0, &["token", "create", "script", "--output", "json"])).unwrap();
@@ -62,18 +62,18 @@ async fn a_token_of_the_clusters_own_opens_sessions_and_ends_within_a_second() {
         Instant::now()
     });
     let refused = cluster.try_run("bob", 0, &["token", "create", "all", "--scope", "provision"]);
-    assert!(!refused.status.success(), "only operators keep people");
+    assert!(!refused.status.success(), "only operators may create a SCIM token");
     cluster.run("bob", 0, &["token", "end", id]);
     let acked = Instant::now();
     assert!(ended.await.unwrap().saturating_duration_since(acked) < within(Duration::from_secs(1)));
-    let why = admitted(token).await.err().expect("it has ended");
+    let why = admitted(token).await.err().expect("the token has ended");
     assert!(why.contains("TOKEN_REVOKED"), "{why}");
 }
 
 // Promise one-person-one-account.
-// Promise revoked-within-a-second: Whoever leaves the company is out within a second, and the record keeps them.
+// Promise revoked-within-a-second: A deprovisioned user is disconnected within a second, and stays in the audit log.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_leaves_the_directory_is_out_within_a_second_and_stays_in_the_record() {
+async fn deprovisioned_user_is_disconnected_but_still_listed() {
     let cluster = shared();
     let (directory, subject) = (provisioner(cluster), format!("leaver-{}", request_id()));
     let user = json!({
@@ -86,7 +86,7 @@ async fn who_leaves_the_directory_is_out_within_a_second_and_stays_in_the_record
     let (status, made) = http(cluster, "POST", "/scim/v2/Users", &directory, &user);
     assert_eq!(status, 201, "{made}");
     let token = cluster.issue(&["--subject", &subject]);
-    let mut lea = admitted(&token).await.expect("whom the directory made comes by the company's sign-in");
+    let mut lea = admitted(&token).await.expect("a provisioned user can sign in");
     assert_eq!(made["id"], lea.id.as_str(), "as the same person");
     let path = format!("/scim/v2/Users/{}", lea.id);
     let id = lea.id.clone();
@@ -99,7 +99,7 @@ async fn who_leaves_the_directory_is_out_within_a_second_and_stays_in_the_record
     assert_eq!((status, &gone["active"]), (200, &json!(false)));
     let acked = Instant::now();
     assert!(ended.await.unwrap().saturating_duration_since(acked) < within(Duration::from_secs(1)));
-    let why = admitted(&token).await.err().expect("out");
+    let why = admitted(&token).await.err().expect("the user is locked out");
     assert!(why.contains("PERSON_INACTIVE") || why.contains("TOKEN_REVOKED"), "{why}");
     let (status, _) = http(cluster, "DELETE", &path, &directory, &Value::Null);
     assert_eq!((status, http(cluster, "GET", &path, &directory, &Value::Null).0), (204, 404));
@@ -109,7 +109,7 @@ async fn who_leaves_the_directory_is_out_within_a_second_and_stays_in_the_record
 
 // Promise directory-is-followed.
 #[test]
-fn groups_are_kept_in_the_words_of_entra_id_and_okta() {
+fn scim_groups_accept_entra_id_and_okta_requests() {
     let cluster = shared();
     let (directory, mark) = (provisioner(cluster), request_id());
     let call =
@@ -151,20 +151,20 @@ fn groups_are_kept_in_the_words_of_entra_id_and_okta() {
     let twice = call("POST", "/Users", json!({"userName": format!("Ann-{mark}")}));
     assert_eq!((twice.0, &twice.1["scimType"]), (409, &json!("uniqueness")));
     let plain = http(cluster, "GET", "/scim/v2/Users", &cluster.token("alice"), &Value::Null);
-    assert_eq!(plain.0, 403, "an operator's own token keeps nobody");
+    assert_eq!(plain.0, 403, "an operator's token cannot use SCIM");
 }
 
-// Promise one-person-one-account: A leaver is out also if the directory has renamed them by then, and is the same
-// person on coming back.
+// Promise one-person-one-account: Deprovisioning also works after the directory has renamed the user, and a user who
+// returns keeps the same identity.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn whom_the_directory_calls_otherwise_is_the_same_person_and_who_comes_back_is_too() {
+async fn renamed_or_returning_scim_user_keeps_their_identity() {
     let cluster = shared();
     let (directory, mark) = (provisioner(cluster), request_id());
     let call =
         |method: &str, path: &str, body: Value| http(cluster, method, &format!("/scim/v2{path}"), &directory, &body);
     let user = |name: &str, id: &str| json!({"userName": format!("{name}-{mark}"), "externalId": format!("{id}-{mark}"), "active": true});
     let change = |path: &str, value: &str| json!({"Operations": [{"op": "Replace", "path": path, "value": value}]});
-    // Entra ID says `mailNickname` first, and `objectId` once its mapping is right.
+    // Entra ID sends `mailNickname` at first, and `objectId` once its mapping is corrected.
     let (_, ann) = call("POST", "/Users", user("ann", "nickname"));
     let path = format!("/Users/{}", ann["id"].as_str().unwrap());
     assert_eq!(call("PATCH", &path, change("externalId", &format!("oid-{mark}"))).0, 200);
@@ -172,28 +172,28 @@ async fn whom_the_directory_calls_otherwise_is_the_same_person_and_who_comes_bac
     let hers = admitted(&token).await.unwrap();
     assert_eq!(ann["id"], hers.id.as_str());
 
-    // Somebody signed in before the directory had their id for a person of its own.
+    // A user signed in with an id before the directory assigned that id to one of its own users.
     let early = cluster.issue(&["--subject", &format!("early-{mark}")]);
     let his = admitted(&early).await.unwrap();
     let (_, ben) = call("POST", "/Users", user("ben", "another"));
     let of_ben = format!("/Users/{}", ben["id"].as_str().unwrap());
     let refused = call("PATCH", &of_ben, change("externalId", &format!("early-{mark}")));
-    assert_eq!((refused.0, &refused.1["scimType"]), (409, &json!("uniqueness")), "its log shows it");
+    assert_eq!((refused.0, &refused.1["scimType"]), (409, &json!("uniqueness")), "the directory sees the conflict");
     for path in [&path, &of_ben] {
         let (status, gone) = call("PATCH", path, change("active", "False"));
         assert_eq!((status, &gone["active"]), (200, &json!(false)), "{gone}");
     }
     for (token, mut session) in [(&token, hers), (&early, his)] {
-        // By then the other router knows.
+        // Once the session has ended, the other router knows of the deactivation.
         session.conn.ended().await;
-        let why = admitted(token).await.err().expect("out");
+        let why = admitted(token).await.err().expect("the user is locked out");
         assert!(why.contains("PERSON_INACTIVE") || why.contains("TOKEN_REVOKED"), "{why}");
     }
 
-    // Okta never deletes: whoever comes back under another name is made anew.
+    // Okta never deletes users. It creates a returning user again, under the new name.
     let (status, back) = call("POST", "/Users", user("ann.smith", "oid"));
     assert_eq!((status, &back["id"], &back["active"]), (201, &ann["id"], &json!(true)), "{back}");
-    assert_eq!(call("POST", "/Users", user("ann.jones", "oid")).0, 409, "she is there");
+    assert_eq!(call("POST", "/Users", user("ann.jones", "oid")).0, 409, "Ann is already active");
 }
 
 #[test]
@@ -262,9 +262,9 @@ fn redirecting_an_account_with_rooms_needs_approval_before_its_first_sign_in() {
     assert!(events.contains(&format!("{member} signs in as {other}")), "{events}");
 }
 
-// Promise sign-in-is-safe: The first operator comes by a link that only a node's machine makes.
+// Promise sign-in-is-safe: The first operator signs up through a link that can only be created on a node's machine.
 #[test]
-fn the_first_operators_link_is_printed_where_a_node_runs_and_nowhere_else() {
+fn first_operator_link_requires_a_nodes_data_folder() {
     let cluster = shared();
     let invite = |data: &std::path::Path| hansard().args(["operator", "invite", "--data"]).arg(data).output().unwrap();
     let link = invite(&cluster.ready.nodes[0].data);
@@ -274,24 +274,25 @@ fn the_first_operators_link_is_printed_where_a_node_runs_and_nowhere_else() {
     assert!(!elsewhere.status.success());
 }
 
-// Promise two-person-rule: Granting the operator's role takes two people, or a day's wait that all can see.
+// Promise two-person-rule: Granting the operator role needs a second operator's approval, or a one-day wait that all
+// users can see.
 #[test]
-fn an_operators_role_waits_for_a_second_person_and_all_see_it() {
+fn granting_operator_role_needs_a_visible_approval() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
     let run = |who: &str, args: &[&str]| cluster.run(who, 0, &[args, &["--output", "json"]].concat());
     run("bob", &["room", "create", "here"]);
     let asked: Value = serde_json::from_str(&run("alice", &["operator", "add", "bob"])).unwrap();
     let act = asked["id"].as_str().unwrap();
     assert!(asked["aloneAt"].is_string(), "there is no second operator: {asked}");
-    assert!(!cluster.try_run("alice", 0, &["operator", "confirm", act]).status.success(), "not by oneself");
+    assert!(!cluster.try_run("alice", 0, &["operator", "confirm", act]).status.success(), "no self-approval");
     assert!(run("bob", &["operator", "acts", "--open"]).contains(act));
     let second = cluster.issue(&["--subject", "olga", "--role", "operator"]);
     let mut confirm = hansard();
     confirm.args(["operator", "confirm", act]).env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc);
     let confirm = confirm.env("HANSARD_TOKEN", second).output().unwrap();
     assert!(confirm.status.success(), "{}", String::from_utf8_lossy(&confirm.stderr));
-    // By the same token as before, whose holder has another role now.
+    // Bob's existing token now has the operator role.
     run("bob", &["cluster", "forecast"]);
     let lock = cluster.try_run("bob", 0, &["people", "lock", "olga"]);
-    assert!(String::from_utf8_lossy(&lock.stderr).contains("IS_OPERATOR"), "by the company's word: {lock:?}");
+    assert!(String::from_utf8_lossy(&lock.stderr).contains("IS_OPERATOR"), "Olga's token makes her an operator: {lock:?}");
 }

@@ -1,4 +1,4 @@
-//! The rule book at work: walls between groups, contacts, and people from outside.
+//! Policy enforcement: information barriers between groups, contacts, and external users.
 
 use std::{
     path::PathBuf,
@@ -22,7 +22,7 @@ use crate::{
     people::{http, provisioner},
 };
 
-/// People and groups as the company's directory keeps them; who comes by a name's token is that person.
+/// Provisions groups and their users through SCIM. A token whose subject is a user's name signs in as that user.
 pub fn staff(cluster: &Cluster, groups: &[(&str, &[&str])]) {
     let directory = provisioner(cluster);
     let make = |path: &str, body: Value| {
@@ -41,7 +41,7 @@ pub fn staff(cluster: &Cluster, groups: &[(&str, &[&str])]) {
     cluster.wait_applied();
 }
 
-/// Puts a rule book up by two operators; what `policy check` says of it first.
+/// Activates a policy with two operators. Returns the output of `policy check` from before the activation.
 pub fn put_up(cluster: &Cluster, book: &str) -> String {
     let path: PathBuf = cluster.data().join("book.toml");
     std::fs::write(&path, book).unwrap();
@@ -83,11 +83,11 @@ and = ["sales"]
 note = "Ask compliance."
 "#;
 
-// Promise walls-hold: Groups that a wall keeps apart don't meet in talks, rooms or searches, whatever the protocol, and
-// rooms that it splits are parted.
+// Promise walls-hold: Groups that an information barrier separates cannot meet in DMs, rooms or searches, over any
+// protocol. Rooms that contain both groups are split.
 // Promise audits-are-scoped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same() {
+async fn barrier_separates_users_in_rooms_and_dms_over_all_protocols() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam", "sid"])]);
     let mut rita = Person::connect(&cluster, Over::Grpc, 0, "rita").await;
@@ -95,7 +95,7 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
     let mut sid = Person::connect(&cluster, Over::WebSocketProto, 0, "sid").await;
     let room = rita.create_room("plans", Visibility::Public).await.id;
     sam.join(&room).await;
-    let talk = open(&mut rita, &sam.id).await.expect("without a book all may talk").room.expect("a room").id;
+    let talk = open(&mut rita, &sam.id).await.expect("allowed without a policy").room.expect("a room").id;
     rita.say(&talk, "hello").await;
     sam.follow(&room, 0).await;
     sam.events(&room, 1, 2).await;
@@ -106,7 +106,7 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
     let removed = sam.next_event(&room).await;
     assert_eq!((&removed.kind[..], &removed.person, &removed.sender[..]), ("removed", &sam.id, ""));
     assert_eq!(sam.unfollowed(&room).await.map(|status| reason(&status)).as_deref(), Some("MEMBERSHIP_ENDED"));
-    assert!(up.elapsed() < within(Duration::from_secs(10)), "what the rules end lasts no longer");
+    assert!(up.elapsed() < within(Duration::from_secs(10)), "the room is split within 10 s");
     rita.say(&room, "among us").await;
     let refused = |refused: hansard_proto::v1::Refusal| reason(&refused.status.unwrap_or_default());
     assert_eq!(sam.send_with(&request_id(), &room, "no").await.map_err(refused), Err("REMOVED".to_owned()));
@@ -114,14 +114,14 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
         assert_eq!(who.send_with(&request_id(), &talk, "no").await.map_err(refused), Err("KEPT_APART".to_owned()));
     }
 
-    // The same question by session, WebSocket and HTTP.
+    // The same request over gRPC, WebSocket and HTTP.
     assert_eq!(open(&mut rita, &sam.id).await.map_err(|refused| reason(&refused)), Err("KEPT_APART".to_owned()));
     assert_eq!(open(&mut sam, &rita.id).await.map_err(|refused| reason(&refused)), Err("KEPT_APART".to_owned()));
     let body = json!({"requestId": request_id(), "person": rita.id});
     let (status, answer) = http(&cluster, "POST", "/v1/call/RoomService/OpenDirectRoom", &cluster.token("sid"), &body);
     assert!(status == 403 && answer.to_string().contains("KEPT_APART"), "{status} {answer}");
 
-    // Who does not know them finds neither person nor room, and gets the answer that a name gets which nobody has.
+    // A user who does not know Rita finds neither her nor her room, and gets the same response as for an unknown name.
     let found = FindPeopleRequest { query: "rita".into(), ..FindPeopleRequest::default() };
     let found: FindPeopleResponse = sid.call("PersonService/FindPeople", &found).await.expect("a page");
     assert!(found.people.is_empty(), "{found:?}");
@@ -149,7 +149,7 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
     let looks = cluster.run("alice", 0, &["audit", "log", "--kind", "auditor_read"]);
     assert!(looks.contains("a policy would split"), "{looks}");
     let asked = looks.lines().filter(|line| line.contains(" can communicate")).count();
-    assert_eq!(asked, 2, "what people ask about themselves is no look: {looks}");
+    assert_eq!(asked, 2, "a query about oneself is not an audited access: {looks}");
     let worker = cluster.data().join("dev/worker.toml");
     let book = cluster.data().join("book.toml");
     let tried = hansard().args(["policy", "rehearse"]).arg(&book).arg("--config").arg(&worker).output().unwrap();
@@ -158,7 +158,7 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
 }
 
 #[test]
-fn rules_that_the_directory_ends_by_a_change_of_groups_are_named() {
+fn policy_check_reports_rules_ended_by_group_changes() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
     staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
     put_up(&cluster, WALL);
@@ -179,9 +179,9 @@ fn rules_that_the_directory_ends_by_a_change_of_groups_are_named() {
     assert!(said.contains(r#""Research and sales" no longer applies to 1 users: sam"#), "{said}");
 }
 
-// Promise walls-hold: People from outside sign in at the DMZ, and meet only approved contacts.
+// Promise walls-hold: External users sign in at the DMZ, and communicate only with approved contacts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts() {
+async fn external_users_use_the_dmz_and_reach_only_approved_contacts() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
     let mut bob = Person::connect(&cluster, Over::Grpc, 0, "bob").await;
     let mut carl = Person::connect(&cluster, Over::Grpc, 0, "carl").await;
@@ -189,13 +189,13 @@ async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts(
     assert!(String::from_utf8_lossy(&early.stderr).contains("no policy is active"));
     put_up(&cluster, "[approval]\ndays = 30\n");
     cluster.run("alice", 0, &["people", "zone", "carl", "outside"]);
-    // By then the router knows.
+    // Once the session has ended, the router knows of the new zone.
     carl.conn.ended().await;
     let hello = async |router| Person::hello(Conn::open(Over::Grpc, router).await, cluster.token("carl"), &[]).await;
-    let inside = hello(&cluster.ready.routers[0]).await.err().expect("not here");
+    let inside = hello(&cluster.ready.routers[0]).await.err().expect("refused inside");
     assert!(inside.contains("WRONG_ZONE"), "{inside}");
     let dmz = ExtraRouter::start(&cluster, &["--zone", "dmz"]);
-    let mut carl = hello(&dmz.router).await.expect("here");
+    let mut carl = hello(&dmz.router).await.expect("admitted at the DMZ");
 
     assert_eq!(open(&mut carl, &bob.id).await.map_err(|refused| reason(&refused)), Err("CONTACT_NEEDED".to_owned()));
     let ask = |name: &str| {
@@ -205,7 +205,7 @@ async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts(
     };
     let (known, unknown) = (ask("bob"), ask("nobody-has-this-name"));
     assert!(known.status.success(), "{}", String::from_utf8_lossy(&known.stderr));
-    assert_eq!((known.stdout, known.stderr), (unknown.stdout, unknown.stderr), "nothing tells them apart");
+    assert_eq!((known.stdout, known.stderr), (unknown.stdout, unknown.stderr), "known and unknown names look the same");
     let waiting = cluster.run("alice", 0, &["contact", "list", "--all"]);
     assert!(waiting.contains("an order") && waiting.contains("no such user"), "{waiting}");
     cluster.run("alice", 0, &["contact", "allow", &carl.id, &bob.id, "--ask", "1"]);
@@ -214,11 +214,11 @@ async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts(
     carl.say(&talk.id, "hello").await;
     let room = bob.create_room("orders", Visibility::Private).await.id;
     bob.invite(&room, &carl.id, Role::Guest).await;
-    // Approvals hold in rooms, too.
+    // Contact approval applies to rooms too.
     let dora = Person::connect(&cluster, Over::Grpc, 0, "dora").await;
     let invite = InviteMemberRequest { request_id: request_id(), room: room.clone(), person: dora.id.clone(), role: 0 };
     let invited: Result<InviteMemberResponse, Status> = bob.call("RoomService/InviteMember", &invite).await;
-    let refused = invited.expect_err("nobody has approved her");
+    let refused = invited.expect_err("Dora is not an approved contact");
     assert!(reason(&refused) == "CONTACT_NEEDED" && refused.message.contains("member of this room"), "{refused:?}");
     cluster.run("alice", 0, &["contact", "allow", &dora.id, "--room", &room]);
     bob.invite(&room, &dora.id, Role::Member).await;
@@ -230,7 +230,7 @@ async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts(
     assert!(!waiting.contains("an order") && waiting.contains("approved by alice"), "{waiting}");
 
     cluster.run("alice", 0, &["contact", "end", &carl.id, &bob.id]);
-    eventually("the talk ends with the contact", || {
+    eventually("ending the contact blocks the DM", || {
         let sent = cluster.try_run("bob", 0, &["send", &talk.id, "still there?"]);
         String::from_utf8_lossy(&sent.stderr).contains("company policy")
     })

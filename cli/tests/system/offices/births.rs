@@ -1,10 +1,10 @@
-//! Rooms begin in the office where they are asked for, or where their creator says.
+//! A new room's home is the office in which it is requested, or the office that its creator names.
 
 use serde_json::Value;
 
 use crate::harness::{BANGALORE, BOSTON, Cluster, request_id};
 
-/// The id and the home of the room that a command makes.
+/// Runs a command that creates a room, and returns the room's id and home office.
 fn made(cluster: &Cluster, person: &str, router: usize, args: &[&str]) -> (String, String) {
     let room: Value =
         serde_json::from_str(&cluster.run(person, router, &[args, &["--output", "json"]].concat())).unwrap();
@@ -28,7 +28,7 @@ pub fn rooms_begin_where_they_are_wanted(cluster: &Cluster) {
     let expected = "office denver: 1 home shards (near), lease 2h, sign-in for 2h, acks do NOT wait";
     assert!(acts.contains(expected), "{acts}");
     let offices = cluster.run("alice", BOSTON, &["cluster", "offices"]);
-    assert!(offices.contains("denver") && !offices.contains("2h"), "one operator sets nothing: {offices}");
+    assert!(offices.contains("denver") && !offices.contains("2h"), "the change needs approval: {offices}");
 }
 
 pub fn colleagues_begin_rooms_in_the_cut(cluster: &Cluster) {
@@ -38,7 +38,7 @@ pub fn colleagues_begin_rooms_in_the_cut(cluster: &Cluster) {
     assert_eq!(made(cluster, "dave", BANGALORE, &["dm", "carol"]), direct);
 }
 
-/// Two colleagues' direct room, which lies in their office's shard.
+/// Opens a DM between two users of one office, which is placed in that office's shard, and returns its id.
 pub fn direct_room(cluster: &Cluster, person: &str, peer: &str) -> String {
     made(cluster, person, BOSTON, &["dm", peer]).0
 }

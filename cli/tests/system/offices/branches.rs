@@ -1,4 +1,4 @@
-//! Rooms of the other side of a cut: read as of before it, and branched.
+//! Rooms on the other side of a network partition can be read as of before the partition, and can be branched.
 
 use serde_json::Value;
 
@@ -18,7 +18,7 @@ fn events(cluster: &Cluster, person: &str, router: usize, room: &str) -> Vec<Val
 pub async fn a_room_within_reach_gets_no_branch(cluster: &Cluster) {
     let launch = cluster.room("launch");
     cluster.run("alice", BOSTON, &["send", launch, "we ship on Friday"]);
-    // The node that answers has caught up with the leader, so Bangalore's copy has the message before the cut.
+    // The responding node has caught up with the leader, so Bangalore's replica has the message before the partition.
     eventually("Bangalore has a copy of Boston's room", || {
         refusal(cluster, "carol", BANGALORE, &["room", "branch", launch]).contains("HOME_REACHABLE")
     })
@@ -30,8 +30,8 @@ pub async fn both_sides_read_the_other_and_bangalore_branches(cluster: &Cluster)
     for (person, router, room, said) in
         [("carol", BANGALORE, "launch", "we ship on Friday"), ("carol", BOSTON, "bangalore", "created the room")]
     {
-        // By its name, so that the list of rooms is read too.
-        eventually(&format!("{room} is read as of before the cut"), || {
+        // Refer to the room by name, so that the room list is read too.
+        eventually(&format!("{room} is read as of before the partition"), || {
             let output = cluster.try_run(person, router, &["history", room]);
             String::from_utf8_lossy(&output.stdout).contains(said)
                 && String::from_utf8_lossy(&output.stderr).contains("(as of ")

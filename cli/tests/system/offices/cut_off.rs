@@ -1,4 +1,4 @@
-//! What people can do in Bangalore while it is cut off, and what comes of it at rejoin.
+//! Bangalore's behaviour while it is isolated, and the reconciliation when it rejoins.
 
 use std::sync::Arc;
 
@@ -12,14 +12,14 @@ use crate::{
     record::{export, lines},
 };
 
-/// Talks that one link is sent to: more than the brake lets it reach.
+/// The number of rooms that one link is sent to, which is more than the spam throttle allows.
 const TALKS: usize = 14;
 
-/// Who was in Bangalore before the cut.
+/// Clients that were in Bangalore before the partition.
 pub struct Visitors {
-    /// Is cut off in Bangalore.
+    /// Suspended in Bangalore during the partition.
     mallory: Client,
-    /// Is revoked in Boston.
+    /// Revoked in Boston during the partition.
     trent: Client,
     browser: Browser,
     cut_by: RequestId,
@@ -28,7 +28,7 @@ pub struct Visitors {
 async fn session(cluster: &Cluster, router: usize, token: String) -> Client {
     let url = cluster.ready.routers[router].grpc.clone();
     let mut config = Config::new([url.clone()], token);
-    // On one machine a client could walk round the cut to another office's router.
+    // On a single machine, a client could otherwise bypass the partition through another office's router.
     config.connector = Some(Connector(Arc::new(move |address| {
         let is_own = url.ends_with(&address);
         Box::pin(async move {
@@ -46,7 +46,7 @@ fn needs_the_line<T: std::fmt::Debug>(outcome: Result<T, ClientError>) {
     assert!(matches!(&outcome, Err(ClientError::Refused(why)) if why.reason == "OFFICE_ALONE"), "{outcome:?}");
 }
 
-/// A router does not take a new token of somebody who was cut off. Which reason it gives depends on how soon it is asked.
+/// Asserts that a router refuses a suspended user's new token. The reason depends on how soon the router is asked.
 async fn is_locked_out(cluster: &Cluster, router: usize, subject: &str) {
     let conn = Conn::open(Over::Grpc, &cluster.ready.routers[router]).await;
     let said = Person::hello(conn, cluster.issue_ahead(subject, 4), &[]).await.err().expect("turned away");
@@ -64,7 +64,7 @@ pub async fn people_come_in_and_work(cluster: &Cluster, visitors: &Visitors) {
     let router = &cluster.ready.routers[BANGALORE];
     let says_alone =
         || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office has been isolated"));
-    eventually("the router says that its office is alone", says_alone).await;
+    eventually("the router reports the isolation", says_alone).await;
     assert!(ready(&router.metrics));
 
     let signed_in = visitors.browser.post(&router.url, "/v1/sign-in/demo", r#"{"name":"dave"}"#);
@@ -91,7 +91,7 @@ pub async fn people_come_in_and_work(cluster: &Cluster, visitors: &Visitors) {
     assert_eq!(other.post(&router.url, "/v1/sign-in/demo", r#"{"name":"dave"}"#).code, 204);
     let leaving = session(cluster, BANGALORE, other.token(&router.url).expect("a page's token")).await;
     assert_eq!(other.post(&router.url, "/v1/session/end", "").code, 204);
-    eventually("who has signed out is out", || leaving.ended().is_some()).await;
+    eventually("the sign-out ends the session", || leaving.ended().is_some()).await;
 }
 
 pub fn a_backup_says_why_it_fails(cluster: &Cluster) {
@@ -112,7 +112,7 @@ pub async fn the_brake_counts_in_the_office(visitors: &Visitors) {
             Err(error) => assert_eq!(error.reason(), Some("SENDING_STOPPED"), "{error}"),
         }
     }
-    assert!((5..TALKS).contains(&reached), "{reached} talks got it");
+    assert!((5..TALKS).contains(&reached), "{reached} rooms received the link");
 }
 
 // Promise alone-gives-nothing.
@@ -131,28 +131,28 @@ pub async fn it_takes_away_and_gives_nothing(cluster: &Cluster, visitors: &Visit
     for _ in 0..2 {
         cluster.run("operator1", BANGALORE, &cut);
     }
-    eventually("who is cut off is out", || visitors.mallory.ended().is_some()).await;
+    eventually("the suspended user is disconnected", || visitors.mallory.ended().is_some()).await;
     is_locked_out(cluster, BANGALORE, "mallory").await;
     needs_the_line(operator.readmit_person(&mallory).await);
 
     let in_boston = session(cluster, BOSTON, cluster.token("operator2")).await;
     in_boston.revoke(Target::Person(trent)).await.expect("revoked");
     visitors.trent.join(cluster.room("bangalore")).await.expect("it is public");
-    visitors.trent.send(cluster.room("bangalore"), "nobody here knows yet").await.expect("sent");
+    visitors.trent.send(cluster.room("bangalore"), "the revocation has not arrived").await.expect("sent");
 }
 
 // Promise alone-gives-nothing.
 pub async fn the_rejoin_settles_both_sides(cluster: &Cluster, visitors: &Visitors) {
-    eventually("who was revoked elsewhere is out", || visitors.trent.ended().is_some()).await;
+    eventually("the user revoked in Boston is disconnected", || visitors.trent.ended().is_some()).await;
     let (cut_by, trent) = (visitors.cut_by.to_string(), visitors.trent.person());
     let (folder, mut record) = (tempfile::tempdir().unwrap(), Vec::<Value>::new());
     let count = |record: &[Value], kind: &str| record.iter().filter(|line| line["kind"] == kind).count();
-    eventually("all is passed on", || {
+    eventually("all deferred changes are forwarded", || {
         export(cluster, folder.path(), &[]);
         record = lines(folder.path()).concat();
-        // Mallory spoke too, and may be noted first.
+        // Mallory also sent messages, and may be recorded first.
         let is_noted = record.iter().any(|line| line["kind"] == "revoked_spoke" && line["person"] == *trent);
-        // Two sign-ins, a sign-out and the cut.
+        // Two sign-ins, a sign-out and the suspension.
         count(&record, "passed_on") == 4 && is_noted
     })
     .await;

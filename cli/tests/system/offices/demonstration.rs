@@ -1,4 +1,4 @@
-//! What `hansard dev cut`, `join` and `burn` do and say.
+//! The effects and output of `hansard dev partition`, `join` and `burn`.
 
 use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, eventually};
 
@@ -22,8 +22,8 @@ pub async fn both_sides_talk_on(cluster: &Cluster) {
     let cut: Vec<&str> = status.lines().filter(|line| line.trim_end().ends_with("cut")).collect();
     assert!(cut.len() == 3 && cut.iter().all(|line| line.contains("bangalore")), "{status}");
     for (person, router, room) in [("alice", BOSTON, "boston"), ("carol", BANGALORE, "bangalore")] {
-        // Somebody's second message follows the ack of their first.
-        eventually(&format!("people talk in {room}"), || {
+        // A user's second message is sent only after the first was acked.
+        eventually(&format!("messages are acked in {room}"), || {
             let history = cluster.try_run(person, router, &["history", cluster.room(room), "--output", "json"]);
             String::from_utf8_lossy(&history.stdout).contains("(2, ")
         })
@@ -35,7 +35,7 @@ pub async fn both_sides_talk_on(cluster: &Cluster) {
 pub fn the_join_finds_all_that_was_acked(cluster: &Cluster) {
     let told = cluster.dev(&["join", "bangalore"]);
     assert!(told.contains("0 lost, 0 duplicated, 0 reordered"), "{told}");
-    // At least the message to the company's room has waited for the line.
+    // At least the message to the company-wide room had to wait for the WAN link.
     for nothing in [" 0 messages in bangalore", " 0 in boston", " 0 acked since"] {
         assert!(!told.contains(nothing), "{told}");
     }

@@ -1,5 +1,5 @@
-//! The demonstration of offices: one cluster of nine processes is cut, joined and burnt. It takes long to start,
-//! so each step is a function of its own file, and not a test.
+//! The offices demo: one cluster of nine processes is partitioned and rejoined, and then loses an office. The cluster
+//! is slow to start, so the steps are functions in the submodules rather than separate tests.
 
 mod births;
 mod branches;
@@ -10,7 +10,7 @@ mod rescue;
 use crate::harness::Cluster;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn offices_talk_on_through_a_cut_and_outlive_a_fire() {
+async fn offices_work_through_a_partition_and_survive_office_loss() {
     let cluster = Cluster::offices();
     let visitors = cut_off::visitors_come(&cluster).await;
     demonstration::all_three_talk_in_one_room(&cluster);

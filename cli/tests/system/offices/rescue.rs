@@ -1,4 +1,4 @@
-//! After the fire, two operators force a failover of the office's shard. Its followers and watchers continue.
+//! After an office is destroyed, two operators force a failover of its shard. Its followers and watchers continue.
 
 use std::path::Path;
 
@@ -8,15 +8,15 @@ use tempfile::TempDir;
 use crate::evidence::reads;
 use crate::harness::{BOSTON, Cluster, Item, Over, Person, eventually, hansard};
 
-/// Who knew Bangalore's room and record before the fire.
+/// A follower of Bangalore's room and an audit watcher's state, both from before the office is destroyed.
 pub struct Witnesses {
     alice: Person,
-    /// The seq of her last message.
+    /// The seq of Alice's last message.
     acked: u64,
     folder: TempDir,
 }
 
-/// Runs a worker, or a verifier, whose last argument is a path.
+/// Runs a worker or audit command with `path` as its last argument, asserts success, and returns stdout.
 fn succeeds(cluster: &Cluster, args: &[&str], path: &Path) -> String {
     let mut command = hansard();
     command.args(args).arg(path);
@@ -47,7 +47,7 @@ pub async fn somebody_follows_bangalore(cluster: &Cluster) -> Witnesses {
 pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { mut alice, acked, folder }: Witnesses) {
     let room = cluster.room("bangalore");
     let mut asked = Vec::new();
-    eventually("the office is missed", || {
+    eventually("the office is unreachable", || {
         let args = ["cluster", "failover", "bangalore", "--gone", "--output", "json"];
         let output = cluster.try_run("alice", BOSTON, &args);
         let said = String::from_utf8_lossy(&output.stderr);
@@ -60,8 +60,8 @@ pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { m
     let done = cluster.run("operator1", BOSTON, &["operator", "confirm", act["id"].as_str().unwrap()]);
     assert!(done.contains("permanently remove office bangalore"), "{done}");
 
-    let next = alice.say(room, "we go on").await.seq;
-    let Item::Gap(gap) = alice.next_item(room).await else { panic!("the skipped seqs are not told") };
+    let next = alice.say(room, "we continue").await.seq;
+    let Item::Gap(gap) = alice.next_item(room).await else { panic!("no gap for the skipped seqs") };
     assert_eq!((gap.from_seq, gap.to_seq), (acked + 1, next - 2));
     let events = alice.events(room, next - 1, next).await;
     assert_eq!((&*events[0].kind, events[0].target_seq), ("room_restored", acked));
