@@ -19,7 +19,7 @@ pub(super) struct Path {
 }
 
 impl Path {
-    /// Reads one.
+    /// Parses an attribute path.
     pub(super) fn read(text: &str) -> Result<Self, Refused> {
         let bad = || Refused::bad("invalidPath", format!("`{}` is not a valid attribute path", shortened(text)));
         let (schema, rest) = without_schema(text.trim());
@@ -52,12 +52,12 @@ impl Path {
         Ok(Self { schema, attribute: attribute.to_owned(), filter, part: part.map(str::to_owned) })
     }
 
-    /// An extension as a whole, by its schema.
+    /// Returns the path of an entire extension, given its schema.
     pub(super) fn whole(schema: String) -> Self {
         Self { schema: Some(schema), attribute: String::new(), filter: Vec::new(), part: None }
     }
 
-    /// Whether it is this attribute of the resource itself.
+    /// Returns whether the path names this core attribute, ignoring case.
     pub(super) fn is(&self, attribute: &str) -> bool {
         self.schema.is_none() && self.attribute.eq_ignore_ascii_case(attribute)
     }
@@ -68,7 +68,8 @@ impl Path {
     }
 }
 
-/// What a filter asks for: attributes with their values, all of which must fit. `eq` and `and` are what Entra ID and Okta use.
+/// Parses a filter into attribute-value pairs, all of which must match. Only `eq` and `and` are supported, since Entra
+/// ID and Okta use nothing else.
 pub(super) fn comparisons(text: &str) -> Result<Vec<(Path, Value)>, Refused> {
     let bad = || {
         let wanted = "a filter must consist of `ATTRIBUTE eq \"VALUE\"` terms joined by `and`";
@@ -97,7 +98,7 @@ pub(super) fn comparisons(text: &str) -> Result<Vec<(Path, Value)>, Refused> {
     }
 }
 
-/// The first blank that is not within brackets.
+/// Finds the first whitespace that is not within brackets.
 fn end_of_path(text: &str) -> Option<usize> {
     match text.find('[').filter(|open| !text[..*open].contains(char::is_whitespace)) {
         Some(open) => {
@@ -108,7 +109,7 @@ fn end_of_path(text: &str) -> Option<usize> {
     }
 }
 
-/// The bracket that closes a filter; there may be others in its texts.
+/// Finds the bracket that closes a filter, skipping brackets in quoted strings.
 fn end_of_filter(text: &str) -> Option<usize> {
     let (mut quoted, mut escaped) = (false, false);
     for (at, byte) in text.bytes().enumerate() {
@@ -139,17 +140,17 @@ fn without_schema(text: &str) -> (Option<String>, &str) {
     if let Some(rest) = after(ENTERPRISE) {
         return (Some(ENTERPRISE.to_owned()), rest);
     }
-    // What stands in a filter may have colons, too.
+    // Ignore the filter, which may also contain colons.
     let (name, rest) = text.split_at(text.find('[').unwrap_or(text.len()));
     match name.rsplit_once(':').filter(|_| is_schema(name)) {
-        // Schemas end with their version and the resource that they are for.
+        // A name that ends with a version and a resource type is a schema without an attribute.
         Some((before, _)) if is_version(before.rsplit(':').next().unwrap_or_default()) => (Some(name.to_owned()), rest),
         Some((schema, _)) => (Some(schema.to_owned()), &text[schema.len() + 1..]),
         None => (None, text),
     }
 }
 
-/// Whether a name is that of a schema, and not of an attribute.
+/// Returns whether a name is a schema URN rather than an attribute name.
 pub(super) fn is_schema(name: &str) -> bool {
     name.get(..4).is_some_and(|head| head.eq_ignore_ascii_case("urn:"))
 }
@@ -159,12 +160,12 @@ fn is_version(part: &str) -> bool {
         && part.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
 }
 
-/// The name that an attribute has in an object, whatever the case in which it is asked for.
+/// Returns the object's key that equals `name` ignoring case, or `name` itself if there is none.
 pub(super) fn key(object: &Map<String, Value>, name: &str) -> String {
     object.keys().find(|key| key.eq_ignore_ascii_case(name)).cloned().unwrap_or_else(|| name.to_owned())
 }
 
-/// The value of an attribute, whatever the case of its name.
+/// Looks up an attribute, ignoring the case of its name.
 pub(super) fn get<'a>(object: &'a Map<String, Value>, name: &str) -> Option<&'a Value> {
     object.get(name).or_else(|| object.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value))
 }
@@ -180,7 +181,7 @@ pub(super) fn same(a: &Value, b: &Value) -> bool {
     }
 }
 
-/// Lowercases a text in any script, since user names are case-insensitive.
+/// Lowercases a string in any script, since user names are case-insensitive.
 fn folded(text: &str) -> impl Iterator<Item = char> {
     text.chars().flat_map(char::to_lowercase)
 }
@@ -196,7 +197,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn paths_are_read_as_providers_write_them() {
+    fn provider_paths_parse_and_malformed_paths_are_refused() {
         let work = Path::read("emails[type eq \"work\"].value").unwrap();
         assert_eq!((work.attribute.as_str(), work.part.as_deref()), ("emails", Some("value")));
         assert_eq!(work.filter, [("type".to_owned(), json!("work"))]);
@@ -219,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_are_one_whatever_their_case() {
+    fn string_comparison_ignores_case_in_any_script() {
         for (a, b) in [("JÖRG@example.com", "jörg@Example.com"), ("ИВАН", "иван"), ("True", "TRUE")] {
             assert!(same(&json!(a), &json!(b)), "{a}");
         }
@@ -227,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn filters_are_read_as_providers_write_them() {
+    fn filters_support_only_eq_terms_joined_by_and() {
         let found = comparisons("userName Eq \"a ] \\\" b\" and emails[type eq \"work\"].value eq \"x@y\"").unwrap();
         assert_eq!((found.len(), &found[0].1), (2, &json!("a ] \" b")));
         assert_eq!(found[1].0.filter[0].1, json!("work"));

@@ -21,7 +21,7 @@ pub(super) struct Query {
 }
 
 impl Query {
-    /// Reads them from a URL, or from the body of a search.
+    /// Parses the parameters from a URL's query, or from the body of a search.
     pub(super) fn read(parameters: &Map<String, Value>) -> Result<Self, Refused> {
         let number = |name: &str, default: usize| match get(parameters, name) {
             None | Some(Value::Null) => Ok(default),
@@ -51,23 +51,23 @@ impl Query {
         })
     }
 
-    /// Whether it is said which attributes are to be shown.
+    /// Returns whether the request lists the attributes to return.
     pub(super) fn names_attributes(&self) -> bool {
         !self.attributes.is_empty()
     }
 
-    /// Whether this attribute is shown.
+    /// Returns whether the response should include this attribute.
     pub(super) fn shows(&self, attribute: &str) -> bool {
         let asked = self.attributes.is_empty() || self.attributes.iter().any(|path| path.is(attribute));
         asked && !self.excluded.iter().any(|path| path.is(attribute) && path.part.is_none())
     }
 
-    /// Whether a resource is what the filter asks for.
+    /// Returns whether a resource matches the filter.
     pub(super) fn fits(&self, resource: &Map<String, Value>) -> bool {
         self.filter.iter().all(|(path, wanted)| found(resource, path).iter().any(|value| same(value, wanted)))
     }
 
-    /// A resource with the attributes that are wanted. Its id and schemas are always there.
+    /// Reduces a resource to the requested attributes. `id` and `schemas` are always kept.
     pub(super) fn project(&self, resource: Map<String, Value>) -> Value {
         let mut shown = match self.attributes.is_empty() {
             true => resource,
@@ -87,7 +87,7 @@ impl Query {
     }
 }
 
-/// A page of a list.
+/// Builds a `ListResponse` for one page.
 pub(super) fn list(total: usize, start: usize, resources: Vec<Value>) -> Value {
     json!({
         "schemas": [LIST],
@@ -98,13 +98,13 @@ pub(super) fn list(total: usize, start: usize, resources: Vec<Value>) -> Value {
     })
 }
 
-/// How many there are in all, and those of a page.
+/// Returns a `ListResponse`'s total count, and the resources of its page.
 pub(super) fn parts(list: &Value) -> (usize, Vec<Value>) {
     let total = list["totalResults"].as_u64().and_then(|total| usize::try_from(total).ok());
     (total.unwrap_or_default(), list["Resources"].as_array().cloned().unwrap_or_default())
 }
 
-/// The values at a path.
+/// Returns the values at a path.
 fn found<'a>(resource: &'a Map<String, Value>, path: &Path) -> Vec<&'a Value> {
     let object = match &path.schema {
         Some(schema) => get(resource, schema).and_then(Value::as_object),
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn a_resource_is_shown_as_it_is_asked_for() {
+    fn projection_honours_included_and_excluded_attributes() {
         let ann = json!({"schemas": [], "id": "1", "userName": "ann", "name": {"givenName": "A", "familyName": "B"}});
         let shown = |parameters| query(parameters).project(ann.as_object().unwrap().clone());
         assert_eq!(shown(json!({"attributes": "username"})), json!({"schemas": [], "id": "1", "userName": "ann"}));
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_have_bounds_and_filters_find_what_they_say() {
+    fn paging_is_clamped_and_filters_match_ignoring_case() {
         let asked = query(json!({"startIndex": "-3", "count": "9999999"}));
         assert_eq!((asked.start, asked.count), (1, MAX_PAGE));
         assert_eq!(query(json!({"count": -1})).count, 0);

@@ -2,19 +2,19 @@
 
 use serde_json::{Value, json};
 
-/// The schemas of people and of groups.
+/// The core schemas of users and of groups.
 pub(super) const CORE: [&str; 2] =
     ["urn:ietf:params:scim:schemas:core:2.0:User", "urn:ietf:params:scim:schemas:core:2.0:Group"];
 /// The schema of the enterprise user extension.
 pub(super) const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
-/// The schema of a list.
+/// The schema of a list response.
 pub(super) const LIST: &str = "urn:ietf:params:scim:api:messages:2.0:ListResponse";
 
 const CONFIG: &str = "urn:ietf:params:scim:schemas:core:2.0:ServiceProviderConfig";
 const TYPE: &str = "urn:ietf:params:scim:schemas:core:2.0:ResourceType";
 const SCHEMA: &str = "urn:ietf:params:scim:schemas:core:2.0:Schema";
 
-/// What the server can do. `base`: where it is.
+/// Returns the `ServiceProviderConfig`, which lists the supported features. `base` is the SCIM base URL.
 pub(super) fn config(base: &str) -> Value {
     let bearer = json!({
         "type": "oauthbearertoken",
@@ -35,7 +35,7 @@ pub(super) fn config(base: &str) -> Value {
     })
 }
 
-/// The types of resources.
+/// Returns the resource types.
 pub(super) fn types(base: &str) -> Vec<Value> {
     let of = |id: &str, endpoint: &str, schema: &str, extensions: Value| {
         json!({
@@ -52,7 +52,8 @@ pub(super) fn types(base: &str) -> Vec<Value> {
     vec![of("User", "/Users", CORE[0], enterprise), of("Group", "/Groups", CORE[1], json!([]))]
 }
 
-/// The schemas, with the attributes that are kept. Others that a provider sends are kept as well, and given back.
+/// Returns the schemas, with the attributes that are stored. Other attributes that a provider sends are also stored and
+/// returned.
 pub(super) fn schemas(base: &str) -> Vec<Value> {
     let of = |id: &str, name: &str, attributes: Vec<Value>| {
         json!({

@@ -1,5 +1,5 @@
-//! The resource `Users`. What the directory sends is stored whole and given back; the person's visible profile is taken
-//! from it.
+//! The `Users` resource. The resource that the directory sends is stored in full and returned unchanged. The user's
+//! visible profile is derived from it.
 
 use hansard_domain::meta::accounts::{Account, AccountAction, Attribute, Attributes, NotesKind, OWN_ISSUER};
 use hansard_domain::{PersonId, Refusal};
@@ -22,14 +22,14 @@ use crate::accounts::{Holder, truncate};
 
 /// Attributes that are not stored: the server generates them, or they must never be kept.
 const NOT_KEPT: [&str; 5] = ["id", "meta", "schemas", "groups", "password"];
-/// People whose notes are asked for at once: with 8 KiB each, they are as much as a page may have.
+/// The number of users whose notes are read in one call. At 8 KiB each, they fill a maximum-size page.
 const NOTES_AT_ONCE: usize = 128;
-/// How often a change is attempted when it conflicts with a concurrent one.
+/// The maximum number of attempts for a change that conflicts with concurrent changes.
 const TRIES: usize = 4;
 /// How long an account counts as newly created, in microseconds.
 const NEW_US: i64 = 3_600 * 1_000_000;
 
-/// A person with an account.
+/// A SCIM user: an account, and its stored resource.
 pub(super) struct User {
     pub(super) person: PersonId,
     pub(super) account: Account,
@@ -58,7 +58,7 @@ impl User {
             set("externalId", known.text(Attribute::ExternalId).into());
         }
         if self.said.is_empty() {
-            // The person joined by an invitation, so the directory has sent nothing.
+            // The user joined by invitation, so the directory has sent nothing.
             set("displayName", known.text(Attribute::Name).into());
             if known.has(Attribute::Email) {
                 set("emails", json!([{"value": known.text(Attribute::Email), "type": "work", "primary": true}]));
@@ -71,7 +71,7 @@ impl User {
         resource
     }
 
-    /// The external id that could not be assigned, because another person signs in with it.
+    /// Returns the external id that could not be assigned, because another account signs in with it.
     pub(super) fn refused_id(&self) -> Option<&str> {
         self.said.get(REFUSED_ID)?.as_str()
     }
@@ -82,7 +82,7 @@ impl User {
 }
 
 impl Scim<'_> {
-    /// The person with this id.
+    /// Reads the user with this id.
     pub(super) async fn user(&self, id: &str) -> Result<User, Refused> {
         let person: PersonId = id.parse().map_err(|_| Refused::not_found("user with this id"))?;
         let call = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(person)], only_open: false });
@@ -91,7 +91,8 @@ impl Scim<'_> {
         found.into_iter().next().ok_or_else(|| Refused::not_found("user with this id"))
     }
 
-    /// Those of them who have an account that the directory may keep.
+    /// Returns the accounts that the directory may manage (those with a user name, except bots), with their stored
+    /// resources.
     pub(super) async fn users(&self, people: Vec<wire::PersonView>) -> Result<Vec<User>, Refused> {
         let mut users = Vec::new();
         for view in people {
@@ -116,17 +117,17 @@ impl Scim<'_> {
         Ok(users)
     }
 
-    /// A person, as asked for.
+    /// Renders a user with the attributes that the query requests.
     pub(super) fn show_user(&self, user: &User, query: &Query) -> Value {
         query.project(user.resource(&self.base))
     }
 
-    /// The version of what is shown.
+    /// Returns the user's version, as a weak ETag.
     pub(super) fn user_version(user: &User) -> String {
         user.version()
     }
 
-    /// Creates a user, or reactivates one who returns to the company.
+    /// Creates a user, or reactivates a user who returns to the company.
     pub(super) async fn create_user(&self, body: Map<String, Value>) -> Result<User, Refused> {
         let said = kept(body);
         let attributes = attributes(&said)?;
@@ -174,8 +175,8 @@ impl Scim<'_> {
         self.user(&person.to_string()).await
     }
 
-    /// Finds the deactivated person with this external id. Providers that never delete, such as Okta, create a
-    /// returning person again, possibly under another user name.
+    /// Finds the deactivated user with this external id. Providers that never delete, such as Okta, create a returning
+    /// user again, possibly under another user name.
     async fn gone(&self, external_id: &str) -> Result<Option<PersonId>, Refused> {
         let wanted = wire::FindAccounts { external_id: external_id.to_owned(), ..wire::FindAccounts::default() };
         let found = self.identity.accounts().look_up(wanted).await?;
@@ -200,7 +201,8 @@ impl Scim<'_> {
         .await
     }
 
-    /// `seen`: the version that must be there; empty for any.
+    /// Replaces a user's resource with the result of `next`, and retries on conflicts. `if_match` is the required
+    /// version, or empty for any.
     async fn change_user(
         &self,
         id: &str,
@@ -225,7 +227,7 @@ impl Scim<'_> {
                 }
                 let (mut taken, external_id) = (changes.clone(), changes.text(Attribute::ExternalId));
                 if !self.tie(&user, external_id, inactive).await? {
-                    // Do not store the id: LDAP finds people by it, so its holder there would sign in as this person
+                    // Do not store the id. LDAP finds users by this id, so its LDAP owner would sign in as this user
                     // once the account is reactivated.
                     taken.set(Attribute::ExternalId, known.get(Attribute::ExternalId));
                     said.insert(REFUSED_ID.to_owned(), external_id.into());
@@ -248,12 +250,13 @@ impl Scim<'_> {
         self.user(id).await
     }
 
-    /// Locks out a person whom the directory has deleted. Their messages and name stay.
+    /// Locks out a user whom the directory has deleted. Their messages and display name stay.
     pub(super) async fn delete_user(&self, id: &str, seen: &str) -> Result<(), Refused> {
         let user = self.user(id).await?;
         super::check_version(seen, &user.version())?;
         let known = &user.account.attributes;
-        // Deleting an account that was just created corrects a mistake, and does not count as a leaver.
+        // Deleting an account that was just created corrects a mistake, and does not count towards the deprovisioning
+        // limit.
         let is_new = self.identity.clock.now_us() - user.account.created_us < NEW_US;
         if !known.has(Attribute::Inactive) && !is_new {
             self.check_leaver(user.person).await?;
@@ -335,7 +338,7 @@ fn attributes(said: &Map<String, Value>) -> Result<Attributes, Refused> {
     Ok(found)
 }
 
-/// The person's e-mail address: the primary one, else the work one, else the first.
+/// Returns the user's e-mail address: the primary address, else the work address, else the first.
 fn email(said: &Map<String, Value>) -> String {
     let all = get(said, "emails").and_then(Value::as_array);
     let all: Vec<_> = all.into_iter().flatten().filter_map(Value::as_object).collect();
@@ -345,7 +348,7 @@ fn email(said: &Map<String, Value>) -> String {
     chosen.and_then(|email| get(email, "value")?.as_str()).unwrap_or_default().to_owned()
 }
 
-/// The town of the office: that of the address at work, or else of the first one.
+/// Returns the town of the user's office, from the work address or else from the first address.
 fn office(said: &Map<String, Value>) -> String {
     let all = get(said, "addresses").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_object);
     let towns = all.filter_map(|address| {
@@ -361,7 +364,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_everybody_sees_is_taken_from_what_the_directory_says() {
+    fn profile_is_derived_from_the_scim_resource() {
         let said = json!({
             "userName": "ann@example.com",
             "externalId": "0a1b",

@@ -15,14 +15,14 @@ use super::request::OwnPageRequest;
 use super::site::Site;
 use crate::accounts::{Holder, Secret};
 
-/// How long a router may take to hear that a person's sessions have ended.
+/// How long to wait for this router to learn that a user's sessions were revoked.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The cookie that holds a browser's session.
 pub(super) const COOKIE: &str = "hansard";
 
-/// Signs a person in with a new session, and invalidates any that the browser had. `operator` says whether the identity
-/// provider makes them an operator.
+/// Signs a user in with a new session, and ends the browser's previous session. `operator` says whether the identity
+/// provider makes the user an operator.
 pub(super) async fn begin(
     sign_in: &SignIn,
     site: &Site,
@@ -44,7 +44,8 @@ pub(super) async fn begin_named(
     begin_by(sign_in, site, headers, peer, who, RequestId::from_bytes(sign_in.identity.entropy.id())).await
 }
 
-/// Like [`begin_named`], with a given request id. The cluster refuses to create a second session with the same id.
+/// Like [`begin_with_provider_session`], with a given request id. The cluster refuses to create a second session with
+/// the same id.
 pub(super) async fn begin_by(
     sign_in: &SignIn,
     site: &Site,
@@ -67,12 +68,12 @@ pub(super) async fn begin_by(
 
 /// Like [`begin`], after a change of password.
 ///
-/// The old password may have been used by others, so all existing sessions are revoked. That covers the whole current
-/// second, so the new session waits for the next.
+/// The old password may have been used by others, so all existing sessions are revoked. The revocation covers the whole
+/// current second, so the new session waits for the next second.
 pub(super) async fn begin_anew(sign_in: &SignIn, own: &OwnPageRequest, holder: &Holder) -> Result<HeaderValue, Status> {
     sign_in.identity.accounts().end_all(holder, RequestId::from_bytes(sign_in.identity.entropy.id())).await?;
     sleep(Duration::from_millis(1_100)).await;
-    // Calls with the old epoch are refused, so wait for the new one. Routers learn it within a second unless they are
+    // Calls with the old epoch are refused, so wait for the new epoch. Routers learn it within a second unless they are
     // overloaded.
     let newest = || sign_in.identity.directory.person_revoked(holder.person).1;
     let heard = async {
@@ -85,7 +86,7 @@ pub(super) async fn begin_anew(sign_in: &SignIn, own: &OwnPageRequest, holder: &
     begin(sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await
 }
 
-/// Ends a session, if it is one.
+/// Ends the session of this secret, if there is one.
 pub(super) async fn forget(sign_in: &SignIn, secret: &Secret) -> Result<(), Status> {
     let Some(held) = sign_in.identity.accounts().by_secret(secret).await? else { return Ok(()) };
     let Some(holder) = held.holder else { return Ok(()) };
@@ -97,12 +98,12 @@ pub(super) fn done(cookie: HeaderValue) -> Response {
     (StatusCode::NO_CONTENT, [(SET_COOKIE, cookie)]).into_response()
 }
 
-/// What a browser is called in its owner's list.
+/// Derives the browser's label for the user's list of sessions from its `User-Agent`.
 fn label(headers: &HeaderMap) -> String {
     let agent = headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let first =
         |names: &[(&str, &'static str)]| names.iter().find(|(mark, _)| agent.contains(mark)).map(|(_, name)| *name);
-    // Order matters: a browser's user agent may also contain the marks listed after its own.
+    // Order matters: a browser's user agent may also contain the markers listed after its own.
     let browser = first(&[
         ("Edg/", "Edge"),
         ("OPR/", "Opera"),
@@ -131,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_browser_is_called_as_its_owner_would() {
+    fn session_label_names_browser_and_operating_system() {
         for (agent, wanted) in [
             (
                 "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 Chrome/156.0 Safari/537.36 Edg/156.0",

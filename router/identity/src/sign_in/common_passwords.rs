@@ -13,7 +13,7 @@ const SIGNS: [(char, char); 9] =
 /// Up to this many digits and symbols around a common word do not make it safe: enough for a year and punctuation.
 const AROUND: usize = 6;
 
-/// Whether a password is one of these, or no more than a common word with digits and signs.
+/// Returns whether a password is in the list, or is only a common word with substituted or added digits and symbols.
 pub(super) fn is_common(password: &str) -> bool {
     let small = password.to_lowercase();
     if COMMON.contains(small.as_str()) {
@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_everybody_tries_first_is_known_and_sentences_are_not() {
+    fn common_passwords_are_flagged_and_passphrases_are_not() {
         for common in [
             "1234567890",
             "password123",

@@ -1,5 +1,5 @@
-//! Authenticates a request by the browser's cookie alone, as for a picture or a download, to which the page cannot add
-//! a token.
+//! Authenticates a request by the browser's cookie only, for images and downloads, to which the page cannot add a
+//! token.
 
 use std::sync::PoisonError;
 
@@ -14,11 +14,11 @@ use super::begin::COOKIE;
 use super::request::peer;
 use crate::accounts::Secret;
 
-/// The person whom the browser's cookie signs in, if any. A read must come from this site or directly from the person;
-/// any other request must come from the web client's own page.
+/// Returns the user whom the browser's cookie authenticates, if any. A read must come from this site or from direct
+/// navigation. Any other request must come from the web client's own page.
 ///
 /// # Errors
-/// Another site's page has made the request, or the session has ended.
+/// Fails if another site's page made the request, or if the session has ended.
 pub async fn visitor(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>, Status> {
     let (peer, headers) = (peer(&head.extensions)?, &head.headers);
     let Ok(site) = sign_in.site(headers, &peer) else { return Ok(None) };

@@ -1,4 +1,4 @@
-//! Lists the ways to sign in that this router offers, and signs in demo users.
+//! Lists the sign-in methods that this router offers, and signs in demo users.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use super::SignIn;
 use super::begin::{begin, done};
 use super::request::{OwnPageRequest, Refused, peer};
 
-/// `GET /v1/sign-in`: what the page offers.
+/// `GET /v1/sign-in`: lists the sign-in methods for the page to offer.
 pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
     let config = &sign_in.config;
     let site = sign_in.site(request.headers(), &peer(request.extensions())?)?;
@@ -30,7 +30,7 @@ pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request
         // Browsers do not support passkeys for IP addresses.
         "passkey": config.has_passwords() && site.has_name(),
         "ldap": sign_in.ldap.is_some(),
-        // Only the page knows for sure where the browser is: a proxy may have changed `Host`.
+        // The page compares this with its own origin. The router cannot, since a proxy may have changed `Host`.
         "origin": config.public_url.as_ref().map(|_| site.origin()),
     });
     Ok(response::json(StatusCode::OK, offered.to_string()))

@@ -1,5 +1,4 @@
-//! Hashes passwords with argon2id, on a few threads of their own, so that many sign-ins at once do not slow messages
-//! down.
+//! Hashes passwords with argon2id on a few blocking threads, so that a burst of sign-ins does not slow messages down.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,11 +15,12 @@ use tonic::Code;
 
 use super::common_passwords::is_common;
 
-/// Shortest password, characters.
+/// The minimum length of a password, in characters.
 const MIN_CHARACTERS: usize = 10;
-/// Longest one, bytes.
+/// The maximum length of a password, in bytes.
 const MAX_BYTES: usize = 1_024;
-/// Memory for one hash, KiB, and passes over it: what OWASP asks for, 20 to 40 ms of one core.
+/// The memory per hash in KiB, and the number of passes. These are OWASP's recommendations, and take 20 to 40 ms on one
+/// core.
 const MEMORY: u32 = 19 * 1_024;
 const PASSES: u32 = 2;
 /// The maximum number of concurrent hashes.
@@ -88,7 +88,7 @@ fn broken() -> Status {
     status::new(Code::Internal, reason::INTERNAL, "the password could not be checked")
 }
 
-/// Refuses a new password that others would guess.
+/// Refuses a new password that is too short, too long or easy to guess.
 pub(crate) fn check_new(password: &str, user_name: &str) -> Result<(), Status> {
     let refused = |text: String| Err(refuse::frame(reason::BAD_PASSWORD, text));
     if password.chars().count() < MIN_CHARACTERS {
@@ -126,7 +126,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_password_fits_its_own_hash_alone() {
+    async fn password_verifies_only_against_its_own_hash() {
         let (passwords, entropy) = (Passwords::default(), SeededEntropy::new(1));
         let kept = passwords.hash("correct horse".to_owned(), &entropy).await.unwrap();
         assert!(kept.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{kept}");
@@ -135,11 +135,11 @@ mod tests {
         assert!(!passwords.fits("Correct horse".to_owned(), Some(kept)).await.unwrap());
         let begun = Instant::now();
         assert!(!passwords.fits("correct horse".to_owned(), None).await.unwrap());
-        assert!(begun.elapsed() > Duration::from_millis(2), "who has none takes as long");
+        assert!(begun.elapsed() > Duration::from_millis(2), "an account without a password takes as long");
     }
 
     #[test]
-    fn new_passwords_are_not_easy_to_guess() {
+    fn weak_new_passwords_are_refused() {
         for bad in ["short", "aaaaaaaaaaaa", "alice.smith1", "Password123", &"x1y2z3".repeat(200)] {
             assert!(check_new(bad, "alice.smith@example.com").is_err(), "{bad}");
         }

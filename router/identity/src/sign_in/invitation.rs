@@ -1,4 +1,5 @@
-//! Joining by an invitation. Its link is `/join#SECRET`: browsers do not send what follows the `#`, so the page does.
+//! Joining by invitation. The link is `/join#SECRET`. Browsers do not send the URL fragment, so the page sends the
+//! secret itself.
 
 use std::sync::Arc;
 
@@ -22,7 +23,7 @@ use super::passwords::check_offered;
 use super::request::{OwnPageRequest, Refused, peer};
 use crate::accounts::{HeldCredential, Secret};
 
-/// Longest user name, bytes.
+/// The maximum length of a user name, in bytes.
 const MAX_USER_NAME: usize = 256;
 
 #[derive(Deserialize)]
@@ -30,12 +31,12 @@ struct Guest {
     user_name: String,
     #[serde(default)]
     name: String,
-    /// Empty if the person creates a passkey instead.
+    /// Empty if the user creates a passkey instead.
     #[serde(default)]
     password: String,
 }
 
-/// `GET /v1/invitation`: who is invited, and by whom.
+/// `GET /v1/invitation`: returns the invitee's details and the inviter's name.
 pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
     let _place = sign_in.place(&peer(request.extensions())?).await?;
     let (_, held) = find(&sign_in, request.headers()).await?;
@@ -56,7 +57,7 @@ pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request
     Ok(response::json(StatusCode::OK, told.to_string()))
 }
 
-/// `POST /v1/invitation`: accepts the invitation and signs the person in.
+/// `POST /v1/invitation`: accepts the invitation and signs the user in.
 pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let guest: Guest = own.read()?;
@@ -76,7 +77,8 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
     if held.credential.attributes.id(Attribute::Guest).is_none() {
         return Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
     }
-    // A person who chooses a passkey has still lost the old password, which others may know, so remove it.
+    // A user who resets their password by choosing a passkey has still lost the old password. Others may know it, so
+    // remove it.
     if hash.is_empty() && sign_in.identity.accounts().password(holder.person).await?.is_some() {
         sign_in
             .identity

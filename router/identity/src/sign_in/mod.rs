@@ -1,9 +1,9 @@
-//! Signing in by a browser: at the company's identity provider, by a password or passkey, by an invitation, or as a
-//! demo user. Each way ends in a browser session, held by a cookie that scripts cannot read; the page gets tokens that
+//! Browser sign-in: through the company's identity provider, with a password or passkey, by invitation, or as a demo
+//! user. Each method creates a browser session, held in a cookie that scripts cannot read. The page gets tokens that
 //! last an hour.
 //!
-//! What the cookie authorises must come as an [`OwnPageRequest`](request::OwnPageRequest), which other sites cannot
-//! make.
+//! An action that the cookie authorises must arrive as an [`OwnPageRequest`](request::OwnPageRequest), which other
+//! sites cannot make.
 
 mod begin;
 mod common_passwords;
@@ -37,7 +37,7 @@ use crate::ldap::Ldap;
 use hashing::Passwords;
 use oidc::Provider;
 
-/// The maximum number of concurrent unauthenticated requests from one address; further ones wait.
+/// The maximum number of concurrent unauthenticated requests from one address. Further requests wait.
 const GUESTS: usize = 64;
 
 /// The state of the sign-in handlers.
@@ -51,12 +51,12 @@ pub struct SignIn {
 }
 
 impl SignIn {
-    /// The company's directory, if it is one that speaks LDAP.
+    /// Returns the LDAP client, if LDAP is configured.
     pub fn ldap(&self) -> Option<&Ldap> {
         self.ldap.as_ref()
     }
 
-    /// Offers the ways to sign in that the settings name.
+    /// Sets up the sign-in methods that the settings enable.
     pub fn new(
         config: &RouterConfig,
         identity: Arc<Identity>,

@@ -1,5 +1,5 @@
-//! Adding a passkey, and signing in by one. The browser keeps the challenge, which says when it was drawn, and the
-//! authenticator signs it. The cluster remembers answered challenges, so that an answer cannot be replayed.
+//! Registering a passkey, and signing in with a passkey. The browser stores the timestamped challenge, and the
+//! authenticator signs it. The cluster remembers used challenges, so that a response cannot be replayed.
 
 use std::sync::Arc;
 
@@ -52,7 +52,7 @@ pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: OwnPag
     let now = used.check(&kept, &ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
     let known = &held.credential.attributes;
     // Write only if the state changed. Writing just to add the id, which passkeys of earlier releases lack, would reset
-    // the passkey's date. An office that is alone writes no passkeys; the count only grows, so the next one will do.
+    // the passkey's date. An isolated office skips the write: the counter only grows, so a later sign-in catches up.
     if now != kept && sign_in.identity.directory.alone().is_none() {
         let (request, label) = (RequestId::from_bytes(sign_in.identity.entropy.id()), known.text(Attribute::Label));
         sign_in.identity.accounts().add_passkey(&holder, request, &id, label, &now.to_bytes()).await?;
@@ -80,7 +80,8 @@ pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: OwnPag
             "rp": { "id": own.site.host(), "name": company },
             "user": { "id": BASE64URL_NOPAD.encode(who.person.as_bytes()), "name": who.name(), "displayName": who.name() },
             "pubKeyCredParams": keys,
-            // Otherwise an authenticator would overwrite its passkey, and the old one would stay listed but unusable.
+            // Without this list an authenticator would overwrite its passkey, and the old passkey would stay listed but
+            // unusable.
             "excludeCredentials": there,
             "timeout": SECONDS * 1_000,
             "attestation": "none",
@@ -90,7 +91,7 @@ pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: OwnPag
     Ok(challenge(&sign_in, &own, options))
 }
 
-/// `POST /v1/account/passkey/finish`, with `PublicKeyCredential.toJSON()`, and a `label` if one wishes.
+/// `POST /v1/account/passkey/finish`, with `PublicKeyCredential.toJSON()` and an optional `label`.
 pub(super) async fn finish_adding(
     State(sign_in): State<Arc<SignIn>>,
     own: OwnPageRequest,
@@ -105,7 +106,7 @@ pub(super) async fn finish_adding(
     Ok(done(own.site.set_cookie(COOKIE, "", 0, false)))
 }
 
-/// Draws a challenge: the time, and 24 random bytes.
+/// Responds with a new challenge, which consists of the time and 24 random bytes, and stores it in a cookie.
 fn challenge(sign_in: &SignIn, own: &OwnPageRequest, options: impl FnOnce(&str) -> Value) -> Response {
     let mut bytes = [0; 32];
     sign_in.identity.entropy.fill(&mut bytes);
@@ -115,7 +116,7 @@ fn challenge(sign_in: &SignIn, own: &OwnPageRequest, options: impl FnOnce(&str) 
     ([(SET_COOKIE, cookie)], response::json(StatusCode::OK, options(&challenge).to_string())).into_response()
 }
 
-/// The challenge that the browser has, if it is not too old.
+/// Returns the challenge from the browser's cookie, unless it has expired.
 fn challenged<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'a str, Status> {
     let challenge = own.site.cookie(&own.headers, COOKIE);
     let drawn_s = challenge.and_then(|text| {
@@ -128,7 +129,7 @@ fn challenged<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'a str, 
     challenge.filter(|_| fresh).ok_or_else(late)
 }
 
-/// Derives the request id from the challenge, so that a replayed answer has the same id.
+/// Derives the request id from the challenge, so that a replayed response has the same id.
 fn answer_to(challenge: &str) -> RequestId {
     let hash = sha256(&[b"hansard passkey answer", challenge.as_bytes()]);
     RequestId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"))

@@ -1,4 +1,4 @@
-//! Signing in by a password, and changing it.
+//! Signing in with a password, and changing a password.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use super::request::{OwnPageRequest, Refused};
 use crate::accounts::Holder;
 
 #[derive(Deserialize)]
-#[serde(expecting = "struct Given")] // Clients get this text in errors.
+#[serde(expecting = "struct Given")] // The `expecting` text appears in errors that clients receive.
 struct NameAndPassword {
     name: String,
     password: String,
@@ -31,7 +31,7 @@ struct Changed {
     password: String,
 }
 
-/// `POST /v1/sign-in/password`: by the password that the company's directory has, or by one's own.
+/// `POST /v1/sign-in/password`: signs in with an LDAP or local password.
 pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     let NameAndPassword { name, password } = own.read()?;
     if sign_in.ldap.is_none() {
@@ -41,7 +41,7 @@ pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequ
     count(&sign_in, &own, &account).await?;
     let (holder, operator) = match by_directory(&sign_in, (&name, &password), &own.peer.host()).await {
         Ok(Some(found)) => found,
-        // Fall back to local passwords: an invited person is not in the directory, and the directory may be down.
+        // Fall back to local passwords: an invited user is not in the directory, and the directory may be down.
         asked => {
             let found = match sign_in.config.has_passwords() {
                 true => sign_in.identity.accounts().by_user_name(&name).await?,
@@ -55,8 +55,8 @@ pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequ
     Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
 }
 
-/// Checks the credentials at the company's directory. Returns the person and whether it makes them an operator; `None`
-/// if it rejects them or there is no directory.
+/// Checks the credentials against LDAP. Returns the user and whether the directory makes them an operator, or `None` if
+/// the credentials are wrong or LDAP is not configured.
 async fn by_directory(sign_in: &SignIn, given: (&str, &str), address: &str) -> Result<Option<(Holder, bool)>, Status> {
     let Some(ldap) = &sign_in.ldap else { return Ok(None) };
     ldap.check(&sign_in.identity, given, address).await
@@ -86,7 +86,7 @@ pub(super) async fn change_password(
     Ok(done(begin_anew(&sign_in, &own, &holder).await?))
 }
 
-/// Refuses what this router does not offer.
+/// Fails if local passwords and passkeys are disabled.
 pub(super) fn check_offered(sign_in: &SignIn) -> Result<(), Status> {
     if sign_in.config.has_passwords() {
         return Ok(());

@@ -1,4 +1,5 @@
-//! Where the browser is sent after signing in: always a path of this site, whatever a link says.
+//! Chooses where the browser is sent after sign-in. The target is always a path on this site, whatever the link
+//! requests.
 
 use percent_encoding::percent_decode_str;
 
@@ -14,7 +15,7 @@ pub(crate) fn place(asked: Option<&str>) -> &str {
     if plain && inside { asked } else { "/" }
 }
 
-/// The fields of a query or of a form.
+/// Returns the decoded value of a field in a query string or form body.
 pub fn field(form: &str, name: &str) -> Option<String> {
     let mut pairs = form.split('&').filter_map(|pair| pair.split_once('='));
     let (_, value) = pairs.find(|(key, _)| *key == name)?;
@@ -27,7 +28,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nobody_is_led_to_another_site() {
+    fn return_path_never_leads_to_another_site() {
         for own in ["/", "/rooms/42?at=7", "/rooms/42#x", "/a//b"] {
             assert_eq!(place(Some(own)), own);
         }
@@ -52,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn fields_are_decoded() {
+    fn form_fields_are_url_decoded() {
         assert_eq!(field("a=1&return=%2Frooms%2F4+2%26x", "return").as_deref(), Some("/rooms/4 2&x"));
         assert_eq!(field("returns=1", "return"), None);
         assert_eq!(field("return=%ff", "return"), None);

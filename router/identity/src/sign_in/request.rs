@@ -19,7 +19,7 @@ use tokio::time::Instant;
 use super::site::Site;
 use super::{GUESTS, SignIn};
 
-/// A refusal, as programs read it.
+/// A refusal that is sent as a JSON response.
 #[derive(Debug)]
 pub(crate) struct Refused(pub(super) Status);
 
@@ -59,19 +59,19 @@ impl FromRequest<Arc<SignIn>> for OwnPageRequest {
 }
 
 impl OwnPageRequest {
-    /// What the page has sent.
+    /// Parses the JSON body.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Status> {
         let wrong = |error| refuse::frame(reason::INVALID_ARGUMENT, format!("invalid request body: {error}"));
         serde_json::from_slice(&self.body).map_err(wrong)
     }
 
-    /// Whether it has sent anything.
+    /// Returns whether the body is empty.
     pub(super) fn is_empty(&self) -> bool {
         self.body.is_empty()
     }
 }
 
-/// Who is on the other side of a connection.
+/// Returns the connection's peer.
 pub(super) fn peer(extensions: &http::Extensions) -> Result<PeerInfo, Status> {
     let unknown = || refuse::wrong_answer().into_status();
     extensions.get::<PeerInfo>().cloned().ok_or_else(unknown)

@@ -18,7 +18,7 @@ use super::begin::{COOKIE, done, forget};
 use super::request::{OwnPageRequest, Refused};
 use crate::accounts::{HeldCredential, Holder, Secret};
 
-/// Who is signed in by a browser.
+/// An authenticated browser session.
 pub(super) struct SignedIn {
     pub(super) holder: Holder,
     held: HeldCredential,
@@ -26,14 +26,14 @@ pub(super) struct SignedIn {
 }
 
 impl OwnPageRequest {
-    /// Who has made the request.
+    /// Authenticates the request by its session cookie.
     pub(super) async fn signed_in(&self, sign_in: &SignIn) -> Result<SignedIn, Status> {
         sign_in.identity.directory.check_fresh()?;
         let signed_out = || refuse::unauthenticated(reason::SIGNED_OUT, "sign in first");
         let secret = self.site.cookie(&self.headers, COOKIE).and_then(Secret::read).ok_or_else(signed_out)?;
         let held = sign_in.identity.accounts().by_secret(&secret).await?.ok_or_else(signed_out)?;
         let holder = held.holder.clone().ok_or_else(signed_out)?;
-        // Apply the same checks as for page tokens: the person may have left, or have signed out everywhere.
+        // Apply the same checks as for page tokens: the user may have left, or have signed out everywhere.
         let (token, _) = sign_in.identity.accounts().page_token(&secret, &held.credential);
         sign_in
             .identity
@@ -47,7 +47,7 @@ impl OwnPageRequest {
     }
 }
 
-/// `POST /v1/session/token`: for `hello` and for calls.
+/// `POST /v1/session/token`: issues a page token for `hello` and for calls.
 pub(super) async fn token(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     let who = own.signed_in(&sign_in).await?;
     let (token, expires_s) = sign_in.identity.accounts().page_token(&who.secret, &who.held.credential);
@@ -62,7 +62,7 @@ struct Ending {
     everywhere: bool,
 }
 
-/// `POST /v1/session/end`: signs out, here or everywhere.
+/// `POST /v1/session/end`: signs out of this browser, or everywhere.
 pub(super) async fn end(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     let Ending { everywhere } = if own.is_empty() { Ending::default() } else { own.read()? };
     if everywhere {

@@ -17,7 +17,7 @@ pub(crate) struct Site {
 }
 
 impl Site {
-    /// The configured public origin, or else the one from the request's `Host` header.
+    /// Returns the configured public origin, or else the origin from the request's `Host` header.
     pub(crate) fn of(public_url: Option<&str>, headers: &HeaderMap, peer: &PeerInfo) -> Result<Self, Status> {
         if let Some((scheme, authority)) = public_url.and_then(|url| url.split_once("://")) {
             return Ok(Self::new(scheme == "https", authority));
@@ -33,7 +33,7 @@ impl Site {
         Self { secure, authority }
     }
 
-    /// As browsers write it.
+    /// Formats the origin as browsers do in the `Origin` header.
     pub(crate) fn origin(&self) -> String {
         format!("http{}://{}", if self.secure { "s" } else { "" }, self.authority)
     }
@@ -43,7 +43,7 @@ impl Site {
         self.split().0
     }
 
-    /// Whether the host has a name, and not an address alone.
+    /// Returns whether the host is a domain name rather than an IP address.
     pub(crate) fn has_name(&self) -> bool {
         !self.host().starts_with('[') && self.host().parse::<std::net::IpAddr>().is_err()
     }
@@ -91,7 +91,7 @@ impl Site {
         if self.secure { "__Host-" } else { "" }
     }
 
-    /// A cookie's value.
+    /// Returns a cookie's value.
     pub(crate) fn cookie<'a>(&self, headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
         let wanted = self.cookie_name(name);
         let all = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
@@ -99,7 +99,7 @@ impl Site {
         pairs.find_map(|(name, value)| (name == wanted).then_some(value))
     }
 
-    /// Headers that have a browser forget all cookies whose names begin so.
+    /// Returns `Set-Cookie` headers that delete all of the request's cookies whose names have this prefix.
     pub(crate) fn forget_cookies(&self, headers: &HeaderMap, beginning: &str) -> Vec<HeaderValue> {
         let beginning = format!("{}{beginning}", self.prefix());
         let all = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_own_page_is_believed() {
+    fn only_same_origin_requests_are_accepted() {
         let asked = |more: &[(&'static str, &str)]| {
             let headers = headers(&[&[("host", "localhost:20413")], more].concat());
             Site::of(None, &headers, &peer(false)).unwrap().check_own(&headers).is_ok()
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn something_in_front_that_encrypts_is_told_by_the_settings() {
+    fn public_url_sets_the_origin_behind_a_tls_proxy() {
         let headers = headers(&[("host", "10.0.0.9:7501"), ("origin", "https://chat.example.com")]);
         let site = Site::of(Some("https://chat.example.com"), &headers, &peer(false)).unwrap();
         site.check_own(&headers).unwrap();
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn cookies_are_bound_to_host_and_port_and_shown_to_no_script() {
+    fn cookies_are_http_only_and_bound_to_host_and_port() {
         let site = |host: &str, secure| Site::of(None, &headers(&[("host", host)]), &peer(secure)).unwrap();
         let set =
             |host: &str, secure| site(host, secure).set_cookie("hansard", "x", 60, false).to_str().unwrap().to_owned();
@@ -204,7 +204,7 @@ mod tests {
         assert_eq!(
             site("localhost:2", true).cookie(&both, "hansard"),
             None,
-            "one of plaintext counts for nothing over TLS"
+            "a cookie set over plaintext is ignored over TLS"
         );
         let forgotten = site("localhost:2", false).forget_cookies(&both, "hansard-");
         assert_eq!(forgotten.len(), 2);

@@ -1,5 +1,5 @@
-//! Verifies what an authenticator has signed (WebAuthn, level 3, sections 7.1 and 7.2). The browser hands over a new
-//! key as a SubjectPublicKeyInfo, so that no CBOR need be read; attestation is not asked for.
+//! Verifies an authenticator's responses (WebAuthn level 3, sections 7.1 and 7.2). The browser provides a new key as a
+//! SubjectPublicKeyInfo, so no CBOR parser is needed. Attestation is not requested.
 
 use aws_lc_rs::digest::{SHA256, digest};
 use aws_lc_rs::signature::{
@@ -8,38 +8,38 @@ use aws_lc_rs::signature::{
 use data_encoding::BASE64URL_NOPAD;
 use serde::Deserialize;
 
-/// COSE's numbers of the algorithms that are taken: ES256 and RS256.
+/// The COSE identifiers of the supported algorithms: ES256 and RS256.
 pub(crate) const ALGORITHMS: [i32; 2] = [ES256, RS256];
 const ES256: i32 = -7;
 const RS256: i32 = -257;
-/// What stands before the point of a P-256 key in its SubjectPublicKeyInfo.
+/// The DER prefix that precedes the curve point in a P-256 SubjectPublicKeyInfo.
 const P256: [u8; 26] = [
     0x30, 0x59, 0x30, 0x13, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08, 0x2a, 0x86, 0x48, 0xce,
     0x3d, 0x03, 0x01, 0x07, 0x03, 0x42, 0x00,
 ];
 /// The authenticator flags "user present" and "user verified".
 const PRESENT_AND_VERIFIED: u8 = 0b101;
-/// Where the parts of an authenticator's data begin.
+/// The offsets of the fields in authenticator data.
 const FLAGS: usize = 32;
 const COUNTER: usize = 33;
 const ID_LENGTH: usize = 53;
 
-/// Why a passkey is not taken.
+/// Why a passkey is rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum PasskeyError {
-    /// It is no answer of an authenticator.
+    /// The input is not a valid authenticator response.
     #[error("the browser's passkey response is malformed")]
     Malformed,
-    /// The answer is for another operation, challenge or origin.
+    /// The response is for another operation, challenge or origin.
     #[error("the passkey response belongs to another request: try again")]
     OtherPurpose,
     /// The authenticator did not verify the user.
     #[error("the passkey must verify you with a PIN or biometrics")]
     Unverified,
-    /// A kind of key that is not taken.
+    /// The key's algorithm is not supported.
     #[error("unsupported passkey algorithm: use ES256 or RS256")]
     Algorithm,
-    /// The signature does not fit.
+    /// The signature is invalid.
     #[error("the passkey's signature is invalid")]
     Forged,
     /// The signature counter did not increase, which suggests a cloned authenticator.
@@ -47,24 +47,24 @@ pub(crate) enum PasskeyError {
     Copied,
 }
 
-/// What is kept of a passkey.
+/// The stored state of a passkey.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Passkey {
-    /// How often it was used, if the authenticator counts.
+    /// The signature counter, which stays 0 if the authenticator has none.
     pub counter: u32,
     algorithm: i32,
     /// A SubjectPublicKeyInfo.
     key: Vec<u8>,
 }
 
-/// The challenge, origin and host that an authenticator's answer must be for.
+/// The challenge, origin and host that an authenticator's response must be for.
 pub(crate) struct ExpectedClientData<'a> {
     pub(crate) challenge: &'a str,
     pub origin: &'a str,
     pub host: &'a str,
 }
 
-/// The browser's `clientDataJSON`: what it asked the authenticator for.
+/// The browser's `clientDataJSON`, which describes its request to the authenticator.
 #[derive(Deserialize)]
 struct ClientData {
     #[serde(rename = "type")]
@@ -73,9 +73,9 @@ struct ClientData {
     origin: String,
 }
 
-/// What the browser says of a new passkey: `PublicKeyCredential.toJSON()`.
+/// The browser's registration response for a new passkey: `PublicKeyCredential.toJSON()`.
 #[derive(Debug, Deserialize)]
-#[serde(expecting = "struct Made")] // Clients get this text in errors.
+#[serde(expecting = "struct Made")] // The `expecting` text appears in errors that clients receive.
 pub(crate) struct MadePasskey {
     response: MadeResponse,
 }
@@ -90,7 +90,7 @@ struct MadeResponse {
     public_key_algorithm: i32,
 }
 
-/// What the browser sends after signing with an existing passkey.
+/// The browser's assertion, signed with an existing passkey.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Used {
     id: String,
@@ -120,7 +120,7 @@ impl ExpectedClientData<'_> {
 }
 
 impl MadePasskey {
-    /// The new passkey, and the id that its authenticator gave it.
+    /// Verifies the registration, and returns the authenticator's credential id and the new passkey.
     pub(crate) fn check(&self, wanted: &ExpectedClientData<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
@@ -139,7 +139,7 @@ impl MadePasskey {
 }
 
 impl Used {
-    /// Which passkey it is.
+    /// Returns the passkey's credential id.
     pub(crate) fn id(&self) -> Result<Vec<u8>, PasskeyError> {
         decode(&self.id)
     }
@@ -163,12 +163,12 @@ impl Used {
 }
 
 impl Passkey {
-    /// As it is kept: counter, algorithm, key.
+    /// Encodes the passkey for storage: counter, algorithm, key.
     pub(crate) fn to_bytes(&self) -> Vec<u8> {
         [&self.counter.to_be_bytes()[..], &self.algorithm.to_be_bytes(), &self.key].concat()
     }
 
-    /// Reads what [`Passkey::to_bytes`] wrote.
+    /// Parses the output of [`Passkey::to_bytes`].
     pub(crate) fn read(bytes: &[u8]) -> Option<Self> {
         let (counter, rest) = bytes.split_first_chunk()?;
         let (algorithm, key) = rest.split_first_chunk()?;
@@ -212,7 +212,7 @@ mod tests {
         Rsa(RsaKeyPair),
     }
 
-    /// An authenticator.
+    /// A fake authenticator.
     struct Device {
         key: Key,
         counter: u32,
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn both_kinds_of_keys_let_their_owner_in() {
+    fn es256_and_rs256_passkeys_verify_their_own_assertions() {
         let rsa = Device { key: Key::Rsa(RsaKeyPair::generate(KeySize::Rsa2048).unwrap()), ..Device::new() };
         for device in [Device::new(), rsa] {
             let (id, passkey) = device.make(&said("webauthn.create", "c", WANTED.origin)).unwrap();
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_meant_for_something_else_is_refused() {
+    fn assertion_for_another_purpose_or_origin_is_refused() {
         let device = Device::new();
         let passkey = device.make(&said("webauthn.create", "c", WANTED.origin)).unwrap().1;
         for (purpose, challenge, origin) in [
@@ -310,7 +310,7 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_is_noticed_where_the_authenticator_counts() {
+    fn cloned_passkey_is_detected_by_signature_counter() {
         let device = Device { counter: 7, ..Device::new() };
         let passkey = device.make(&said("webauthn.create", "c", WANTED.origin)).unwrap().1;
         let right = said("webauthn.get", "c", WANTED.origin);

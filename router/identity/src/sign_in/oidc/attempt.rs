@@ -19,12 +19,12 @@ impl Attempt {
         Self { secret, back: back.to_owned() }
     }
 
-    /// As the cookie has it.
+    /// Encodes the attempt as a cookie value.
     pub(super) fn to_cookie(&self) -> String {
         BASE64URL_NOPAD.encode(&[&self.secret, self.back.as_bytes()].concat())
     }
 
-    /// Reads what [`Attempt::to_cookie`] wrote.
+    /// Parses the output of [`Attempt::to_cookie`].
     pub(super) fn read(cookie: &str) -> Option<Self> {
         let bytes = BASE64URL_NOPAD.decode(cookie.as_bytes()).ok()?;
         let (secret, back) = bytes.split_first_chunk()?;
@@ -46,7 +46,7 @@ impl Attempt {
         self.derived(b"verifier")
     }
 
-    /// The PKCE challenge: the verifier's hash, sent with the authorization request.
+    /// The PKCE challenge: the verifier's hash, sent with the authorisation request.
     pub(super) fn challenge(&self) -> String {
         BASE64URL_NOPAD.encode(digest(&SHA256, self.verifier().as_bytes()).as_ref())
     }
@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_try_comes_back_as_it_went() {
+    fn attempt_round_trips_through_its_cookie() {
         let attempt = Attempt::draw(&SeededEntropy::new(1), "/rooms/42?a=b");
         assert_eq!(
             Attempt::read(&attempt.to_cookie()),
@@ -74,7 +74,7 @@ mod tests {
         );
         let told = [attempt.state(), attempt.nonce(), attempt.verifier(), attempt.challenge()];
         assert!(told.iter().all(|text| text.len() == 43), "{told:?}");
-        assert!((1..4).all(|at| !told[..at].contains(&told[at])), "none tells another one");
+        assert!((1..4).all(|at| !told[..at].contains(&told[at])), "the derived values must all differ");
         assert_eq!(Attempt::read("AAAA"), None);
     }
 }

@@ -8,22 +8,22 @@ use super::provider::OidcError;
 use crate::auth::{Claims, TokenRules};
 use crate::sign_in::SignIn;
 
-/// The event that a logout token must tell of.
+/// The event that a logout token must contain.
 const EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
-/// How old a logout token may be, seconds.
+/// The maximum age of a logout token, in seconds.
 const AGE_S: i64 = 300;
 
-/// What a logout token names.
+/// The user and session that a logout token names.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct SignedOut {
-    /// The person, as the provider calls them; empty if it does not say who.
+    /// The user's subject at the provider, or empty if the token has none.
     subject: String,
-    /// The session; empty if all of the person's are meant.
+    /// The provider's session id, or empty to end all of the user's sessions.
     session: String,
 }
 
 impl SignedOut {
-    /// Reads a token whose signature holds.
+    /// Validates the claims of a logout token whose signature has been verified.
     pub(super) fn read(claims: &Claims, wanted: &TokenRules, now_us: i64) -> Result<Self, OidcError> {
         if claims.get("events").and_then(|events| events.get(EVENT)).is_none() {
             return Err(OidcError::Logout("`events` has no logout event"));
@@ -47,7 +47,7 @@ impl SignedOut {
         }
     }
 
-    /// Ends the browser sessions that the token names. The person's tokens for programs are not affected.
+    /// Ends the browser sessions that the token names. The user's API tokens are not affected.
     pub(super) async fn end(&self, sign_in: &SignIn) -> Result<(), Status> {
         let accounts = sign_in.identity.accounts();
         let mut holder = accounts.by_session(&self.session).await?;
@@ -61,8 +61,8 @@ impl SignedOut {
         Ok(())
     }
 
-    /// Selects the sessions to end. If none has the token's session id, those that began without an id are selected,
-    /// since it may be one of them.
+    /// Selects the sessions to end. If no session has the token's session id, selects the sessions that began without
+    /// an id, since the token may refer to any of them.
     fn meant(&self, browsers: &[(CredentialId, Credential)]) -> Vec<CredentialId> {
         let named = |name: &str| -> Vec<CredentialId> {
             let fitting = browsers.iter().filter(|(_, row)| row.attributes.text(Attribute::ExternalId) == name);
@@ -87,7 +87,7 @@ mod tests {
 
     const NOW_S: i64 = 1_800_000_000;
 
-    /// With the claims that Keycloak's logout tokens have (`DefaultTokenManager.initLogoutToken`), but for those that are changed.
+    /// Validates the claims of a Keycloak logout token (`DefaultTokenManager.initLogoutToken`), with these overrides.
     fn read(change: &Value) -> Result<SignedOut, OidcError> {
         let mut claims = json!({
             "iss": "https://id", "aud": "hansard", "iat": NOW_S, "exp": NOW_S + 120, "jti": "j", "typ": "Logout",
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn a_token_is_taken_as_providers_write_it_and_nothing_else_is() {
+    fn only_valid_logout_tokens_are_accepted() {
         for good in
             [json!({}), json!({"exp": null}), json!({"iat": NOW_S + 30}), json!({"sid": null}), json!({"sub": null})]
         {
@@ -128,7 +128,7 @@ mod tests {
 
     // Promise sign-in-is-safe.
     #[test]
-    fn one_browser_ends_alone_unless_the_person_is_meant() {
+    fn logout_ends_the_named_session_or_all_without_sid() {
         let browser = |number: u8, named: &str| {
             let attributes = Attributes::default().with(Attribute::ExternalId, named);
             let (kind, person) = (CredentialKind::Browser, PersonId::from_bytes([1; 16]));

@@ -1,5 +1,5 @@
-//! Signing in at the company's identity provider: OpenID Connect, by authorization code with PKCE. The code is
-//! exchanged here, so that no page ever sees a token of the provider's.
+//! Sign-in through the company's identity provider: OpenID Connect's authorisation code flow with PKCE. The router
+//! exchanges the code, so that no web page ever sees the provider's tokens.
 
 mod attempt;
 mod logout;

@@ -23,16 +23,17 @@ use crate::sign_in::begin::begin_named;
 use crate::sign_in::redirect::{field, place};
 use crate::sign_in::request::{Refused, peer};
 
-/// Where the provider sends people back to.
+/// The path to which the provider redirects the browser after sign-in.
 pub(crate) const CALLBACK: &str = "/v1/sign-in/oidc/callback";
-/// The prefix of the cookies that hold sign-in attempts. Each attempt has its own, since a restarted browser may send
-/// several tabs to the provider at once.
+/// The prefix of the cookies that hold sign-in attempts. Each attempt has its own cookie, since a restarted browser may
+/// send several tabs to the provider at once.
 const COOKIES: &str = "hansard-oidc-";
-/// The most attempts that a browser keeps; the next one clears them, because request headers are limited in size.
+/// The maximum number of attempt cookies in a browser. The next attempt clears them, because request headers are
+/// limited in size.
 const MOST_TRIES: usize = 8;
-/// How long a person may take to sign in at the provider.
+/// How long a user may take to sign in at the provider, in seconds.
 const SECONDS: i64 = 900;
-/// Largest logout request, bytes: a token, in a form.
+/// The maximum size of a logout request, in bytes. It is a form that contains a token.
 const LOGOUT_BYTES: usize = 32 << 10;
 
 fn provider(sign_in: &SignIn) -> Result<&Provider, Status> {
@@ -46,7 +47,7 @@ fn provider(sign_in: &SignIn) -> Result<&Provider, Status> {
     sign_in.provider.as_ref().ok_or_else(none)
 }
 
-/// `GET /v1/sign-in/oidc?return=/rooms/…`: leads to the provider.
+/// `GET /v1/sign-in/oidc?return=/rooms/…`: redirects to the provider.
 pub(crate) async fn go(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
     let (provider, peer) = (provider(&sign_in)?, peer(request.extensions())?);
     let _place = sign_in.place(&peer).await?;
@@ -80,7 +81,7 @@ pub(crate) async fn come_back(State(sign_in): State<Arc<SignIn>>, request: Reque
     let site = sign_in.site(headers, &peer)?;
     let state = field(query, "state").unwrap_or_default();
     let attempt = site.cookie(headers, &cookie_of(&state)).and_then(Attempt::read);
-    // The attempt must have begun in this browser, or a link could sign a victim in as another person (login CSRF).
+    // The attempt must have begun in this browser, or a link could sign a victim in as another user (login CSRF).
     let Some(attempt) = attempt.filter(|attempt| state == attempt.state()) else {
         return Ok(failed(StatusCode::BAD_REQUEST, "This sign-in has expired or was started in another browser."));
     };
@@ -122,7 +123,7 @@ pub(crate) async fn come_back(State(sign_in): State<Arc<SignIn>>, request: Reque
     }
 }
 
-/// `POST /v1/sign-in/oidc/logout`: the provider has signed somebody out.
+/// `POST /v1/sign-in/oidc/logout`: handles the provider's report that a user has signed out.
 pub(crate) async fn logout(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
     let (provider, peer) = (provider(&sign_in)?, peer(request.extensions())?);
     let _place = sign_in.place(&peer).await?;
@@ -134,7 +135,7 @@ pub(crate) async fn logout(State(sign_in): State<Arc<SignIn>>, request: Request)
     Ok((StatusCode::OK, [(CACHE_CONTROL, "no-store")]).into_response())
 }
 
-/// The cookie of the try with this `state`.
+/// Returns the name of the cookie for the attempt with this `state`.
 fn cookie_of(state: &str) -> String {
     let name: String = state.chars().filter(|letter| letter.is_ascii_alphanumeric()).take(8).collect();
     format!("{COOKIES}{name}")
@@ -152,7 +153,7 @@ async fn check_directory(sign_in: &SignIn, holder: &Holder, subject: &str) -> Re
 /// Copies the provider's name and e-mail address into the profile, unless the company's directory manages it.
 async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &ProviderSignIn) -> Result<(), Status> {
     let known = &holder.account.attributes;
-    // An address that is cut short would be another one.
+    // Drop an over-long address instead of truncating it, which would give a different address.
     let email = if told.email.len() <= 254 { told.email.as_str() } else { "" };
     let news = [(Attribute::Name, truncate(&told.name, 256)), (Attribute::Email, email)];
     let mut changes = Attributes::default();
@@ -161,11 +162,11 @@ async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &ProviderSignIn) 
     {
         changes.set(attribute, text);
     }
-    // An office that is alone leaves the news to the next sign-in.
+    // In an isolated office, the profile update is left to a later sign-in.
     if changes.is_empty() || known.has(Attribute::Managed) || sign_in.identity.directory.alone().is_some() {
         return Ok(());
     }
-    // The address marks the change as the provider's, not the user's own.
+    // Including the e-mail attribute marks the change as made by the provider, not by the user.
     if !changes.speaks_of(Attribute::Email) {
         changes.set(Attribute::Email, known.get(Attribute::Email));
     }

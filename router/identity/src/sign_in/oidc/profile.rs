@@ -1,13 +1,15 @@
-//! A person's claims, taken from the ID token first, then from the access token and UserInfo. Which of them has what
-//! depends on the provider. By the standard, ID tokens have no profile where a code is exchanged (OpenID Connect Core,
-//! 5.4), which Okta, GitLab and Zitadel keep to; Keycloak puts roles into access tokens alone.
+//! A user's claims, taken from the ID token first, then from the access token and UserInfo.
+//!
+//! The source of each claim depends on the provider. By the standard, an ID token from a code exchange has no profile
+//! claims (OpenID Connect Core, 5.4), and Okta, GitLab and Zitadel follow that. Keycloak puts roles only into access
+//! tokens.
 
 use serde_json::Value;
 
 use super::provider::{OidcError, ProviderSignIn};
 use crate::auth::{Checked, Claims, OperatorRule};
 
-/// The claims from each source, those of the ID token first.
+/// The claims from each source, starting with the ID token.
 pub(super) struct ProfileClaims(Vec<Claims>);
 
 impl ProfileClaims {
@@ -23,7 +25,7 @@ impl ProfileClaims {
         self.0.extend(same);
     }
 
-    /// Whether something is missing that UserInfo may have.
+    /// Returns whether any claim is missing that UserInfo may provide.
     pub(super) fn is_thin(&self, required: &[(String, String)], operators: &OperatorRule) -> bool {
         ["name", "email"].iter().any(|claim| self.text(claim).is_empty())
             || required.iter().any(|(claim, _)| self.get(claim).is_none())
@@ -52,7 +54,7 @@ impl ProfileClaims {
         Ok(ProviderSignIn { who, name: self.name(), email: self.text("email"), session: self.text("sid") })
     }
 
-    /// What others call the person.
+    /// Returns the user's display name.
     fn name(&self) -> String {
         let whole = format!("{} {}", self.text("given_name"), self.text("family_name")).trim().to_owned();
         let names = [self.text("name"), whole, self.text("preferred_username"), self.text("nickname")];
@@ -77,8 +79,8 @@ impl ProfileClaims {
         }
     }
 
-    /// Whether the provider says that it omitted this claim (OpenID Connect Core, 5.6.2), as Entra ID does for people
-    /// in more than 200 groups.
+    /// Returns whether the provider says that it omitted this claim (OpenID Connect Core, 5.6.2), as Entra ID does for
+    /// users in more than 200 groups.
     fn leaves_out(&self, claim: &str) -> bool {
         self.get("_claim_names").is_some_and(|names| names.get(claim).is_some())
     }
@@ -118,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_id_token_lacks_is_taken_from_elsewhere() {
+    fn claims_missing_from_id_token_come_from_other_sources() {
         // Keycloak's defaults: see `OIDCLoginProtocolFactory.initBuiltIns`.
         let mut said = ProfileClaims::by(claims(&json!({"sub": "1", "name": "Zoe", "sid": "s"})));
         let roles = operators("realm_access.roles");
@@ -135,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_told_by_what_is_said_of_another_one() {
+    fn claims_for_a_different_subject_are_ignored() {
         let mut said = ProfileClaims::by(claims(&json!({"sub": "1", "preferred_username": "zoe"})));
         said.add(Some(claims(&json!({"sub": "2", "name": "Mallory", "roles": "operator", "hd": "example.com"}))));
         said.add(Some(claims(&json!({"name": "Nobody"}))));
@@ -146,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn groups_that_are_left_out_are_noticed() {
+    fn omitted_groups_claim_is_detected() {
         let said =
             ProfileClaims::by(claims(&json!({"sub": "1", "_claim_names": {"groups": "src1"}, "_claim_sources": {}})));
         assert!(said.leaves_out("groups") && !said.leaves_out("roles"));

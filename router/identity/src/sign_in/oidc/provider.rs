@@ -20,7 +20,7 @@ use crate::auth::{
 
 /// How long the provider's metadata is cached.
 const KNOWN: Duration = Duration::from_secs(3_600);
-/// The timeout for `UserInfo`. It is short because a person is waiting, and the sign-in works without it.
+/// The timeout for `UserInfo`. It is short because a user is waiting, and the sign-in works without `UserInfo`.
 const PATIENCE: Duration = Duration::from_secs(5);
 /// The characters escaped in Basic credentials: only those that decoding would change (RFC 6749, 2.3.1).
 ///
@@ -30,10 +30,10 @@ const IN_CREDENTIALS: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'+').add(b'
 /// Why a sign-in or a logout failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum OidcError {
-    /// The provider does not answer as it should.
+    /// A request to the provider failed.
     #[error(transparent)]
     Fetch(#[from] FetchError),
-    /// It refuses the code.
+    /// The provider rejected the authorisation code.
     #[error(
         "the identity provider rejected the authorisation code ({code}, {error}): check that the client id, secret \
          and redirect URL match its configuration"
@@ -44,21 +44,21 @@ pub(super) enum OidcError {
         /// The provider's error code.
         error: String,
     },
-    /// Its token is not good.
+    /// The provider's token is invalid.
     #[error("invalid token from the identity provider: {0}")]
     Token(#[from] TokenError),
-    /// Its token is for another try.
+    /// The ID token belongs to another sign-in attempt.
     #[error("the identity provider's token belongs to another sign-in attempt")]
     Nonce,
-    /// The person lacks a claim value that `oidc_require` demands.
+    /// The user lacks a claim value that `oidc_require` demands.
     #[error("the claim {0:?} does not match `oidc_require`")]
     Required(String),
-    /// It is no logout token.
+    /// The token is not a valid logout token.
     #[error("invalid logout token: {0}")]
     Logout(&'static str),
 }
 
-/// The company's identity provider, with this application's settings there.
+/// The client for the company's identity provider, with this application's OIDC settings.
 pub(crate) struct Provider {
     issuer: Issuer,
     client_id: String,
@@ -69,12 +69,12 @@ pub(crate) struct Provider {
     known: Mutex<Option<(Instant, Arc<Discovered>)>>,
 }
 
-/// Who has signed in.
+/// The identity and profile of a user who has signed in.
 pub(super) struct ProviderSignIn {
     pub(super) who: Checked,
     pub(super) name: String,
     pub(super) email: String,
-    /// What the provider calls the session; empty if it does not say.
+    /// The provider's session id, or empty if it gives none.
     pub(super) session: String,
 }
 
@@ -89,18 +89,19 @@ struct Exchanged {
 /// How the router authenticates to the provider as a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Proof {
-    /// Not at all: it has no secret.
+    /// No authentication, because the client has no secret.
     Nothing,
-    /// By `client_secret_basic`.
+    /// `client_secret_basic`.
     Header,
-    /// By `client_secret_post`.
+    /// `client_secret_post`.
     Form,
 }
 
 /// The client authentication methods to try, in order, given those that the provider supports.
 fn proofs(has_secret: bool, methods: &[String]) -> &'static [Proof] {
     let takes = |wanted: &str| methods.iter().any(|method| method == wanted);
-    // Basic is the default if a provider lists no methods, and many require it of clients that have not chosen one.
+    // Basic is the default if a provider lists no methods, and many providers require it of clients that have not
+    // chosen a method.
     let (header, form) = (methods.is_empty() || takes("client_secret_basic"), takes("client_secret_post"));
     match (has_secret, header, form) {
         (false, ..) => &[Proof::Nothing],
@@ -133,7 +134,7 @@ impl Provider {
         })
     }
 
-    /// The authorization URL to which the browser is redirected.
+    /// Builds the authorisation URL to which the browser is redirected.
     pub(super) async fn authorize(&self, attempt: &Attempt, redirect: &str) -> Result<String, OidcError> {
         let place = self.discovered().await?.authorization_endpoint.clone();
         let query = form(&[
@@ -150,7 +151,7 @@ impl Provider {
         Ok(format!("{place}{joint}{query}"))
     }
 
-    /// Exchanges an authorization code, and returns the person who signed in.
+    /// Exchanges an authorisation code, and returns the user who signed in.
     pub(super) async fn exchange(
         &self,
         auth: &Auth,
@@ -201,7 +202,7 @@ impl Provider {
         Err(refused)
     }
 
-    /// What goes into the header, and what into the form.
+    /// Returns the `Authorization` header and the form fields for a client authentication method.
     fn credentials(&self, proof: Proof) -> (Option<String>, Vec<(&str, &str)>) {
         let (id, secret) = (self.client_id.as_str(), self.secret.0.as_str());
         let escaped = |text| utf8_percent_encode(text, IN_CREDENTIALS);
@@ -237,7 +238,7 @@ impl Provider {
         }
     }
 
-    /// Who or what a logout token names.
+    /// Verifies a logout token, and returns the user and session that it names.
     pub(super) async fn logged_out(
         &self,
         auth: &Auth,
@@ -259,7 +260,7 @@ impl Provider {
     }
 }
 
-/// A form, or a query.
+/// URL-encodes fields for a form body or a query string.
 fn form(fields: &[(&str, &str)]) -> String {
     let pairs: Vec<String> = fields.iter().map(|(name, value)| format!("{name}={}", encoded(value))).collect();
     pairs.join("&")
@@ -288,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn credentials_are_the_same_to_providers_that_decode_them_and_to_those_that_do_not() {
+    fn basic_credentials_escape_only_characters_that_decoding_changes() {
         let header = |client_id: &str, secret: &str| {
             let provider = provider(client_id, secret);
             let (header, form) = provider.credentials(Proof::Header);
@@ -296,7 +297,7 @@ mod tests {
             let pair = header.unwrap().strip_prefix("Basic ").map(|pair| BASE64.decode(pair.as_bytes()).unwrap());
             String::from_utf8(pair.unwrap()).unwrap()
         };
-        // As Google and Entra ID draw them.
+        // Client ids and secrets in the formats of Google and Entra ID.
         let google = ("1234567890-abcdef.apps.googleusercontent.com", "GOCSPX-a_b-c.d");
         assert_eq!(header(google.0, google.1), format!("{}:{}", google.0, google.1));
         assert_eq!(header("7d4c-1", "x1Y8Q~a.b_c-d"), "7d4c-1:x1Y8Q~a.b_c-d");
@@ -304,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn the_secret_is_shown_in_the_ways_that_the_provider_takes() {
+    fn client_auth_methods_follow_provider_metadata() {
         let ways = |has_secret, methods: &[&str]| {
             proofs(has_secret, &methods.iter().map(|method| (*method).to_owned()).collect::<Vec<_>>())
         };
