@@ -14,7 +14,7 @@ use crate::output::{Output, print, render};
 use crate::parse::duration;
 
 /// The default for `--since`. A stolen account is usually noticed within a day.
-const SINCE: &str = "1d";
+const DEFAULT_SINCE: &str = "1d";
 
 /// The `hansard operator` subcommands for stolen or abusive accounts.
 #[derive(Debug, Subcommand)]
@@ -97,7 +97,7 @@ pub(crate) struct WhoArgs {
 #[derive(Debug, Args)]
 pub(crate) struct SinceArgs {
     /// Include messages from this far back, such as 90m or 2d.
-    #[arg(long, default_value = SINCE, value_parser = duration::parse, value_name = "DURATION")]
+    #[arg(long, default_value = DEFAULT_SINCE, value_parser = duration::parse, value_name = "DURATION")]
     since: Duration,
 }
 

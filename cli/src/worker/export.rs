@@ -231,7 +231,7 @@ async fn attach(
     Ok((present, (written.into_inner(), left_out)))
 }
 
-/// Runs a live export inside a node. A failure is logged and retried, so that the node goes on.
+/// Runs a live export inside a node. After a failure, it logs the error and restarts, so that the node keeps running.
 pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
     loop {
         let once = async {

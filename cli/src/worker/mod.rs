@@ -78,8 +78,8 @@ pub(crate) enum WorkerCommand {
     Scan(Box<ScanArgs>),
     /// Report a month's anonymous message counts by office, department, conversation type and hour.
     ///
-    /// Every count covers at least ten users. Requires an approved scope from `hansard audit scope give
-    /// --figures-alone`. See docs/comply/statistics.md.
+    /// Every count covers at least ten users. Requires an approved scope from
+    /// `hansard audit scope give --figures-alone`. See docs/comply/statistics.md.
     Figures(Box<FiguresArgs>),
     /// Show each worker's progress through the audit log.
     Cursors(Box<WorkerArgs>),
