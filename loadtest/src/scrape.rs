@@ -8,15 +8,15 @@ use tokio::{
     time::timeout,
 };
 
-/// Syncs of a node's log.
+/// The counter of fsyncs of a node's log.
 pub(crate) const FSYNCS: &str = "hansard_node_fsyncs_total";
 
-/// How long one listener may take.
+/// The timeout for scraping one listener.
 const PATIENCE: Duration = Duration::from_secs(3);
-/// The most that is read of one page, bytes.
+/// The maximum number of bytes read from one page.
 const MOST: u64 = 8 << 20;
 
-/// The sum of a counter over all these listeners; `None` if one of them does not tell.
+/// Sums a counter over all these listeners. Returns `None` if any of them does not report it.
 pub(crate) async fn sum(urls: &[String], counter: &str) -> Option<u64> {
     if urls.is_empty() {
         return None;
@@ -29,7 +29,7 @@ pub(crate) async fn sum(urls: &[String], counter: &str) -> Option<u64> {
     Some(sum)
 }
 
-/// A metric's values by its first label's; `None` if the listener does not tell.
+/// Returns a metric's values, keyed by the value of its first label. Returns `None` if the scrape fails.
 pub(crate) async fn by_label(url: &str, metric: &str) -> Option<BTreeMap<String, u64>> {
     let page = timeout(PATIENCE, metrics_page(url)).await.ok()?.ok()?;
     let values = page.lines().filter_map(|line| {
@@ -39,7 +39,7 @@ pub(crate) async fn by_label(url: &str, metric: &str) -> Option<BTreeMap<String,
     Some(values.collect())
 }
 
-/// These metrics of one listener, each summed over its labels; `None` if the listener does not tell.
+/// Returns these metrics from one listener, each summed over its labels. Returns `None` if the scrape fails.
 pub(crate) async fn values<const N: usize>(url: &str, metrics: [&str; N]) -> Option<[Option<f64>; N]> {
     let page = timeout(PATIENCE, metrics_page(url)).await.ok()?.ok()?;
     Some(metrics.map(|metric| read_exactly(&page, metric)))
@@ -56,12 +56,12 @@ pub async fn metrics_page(url: &str) -> std::io::Result<String> {
     Ok(String::from_utf8_lossy(&page).into_owned())
 }
 
-/// The sum of a counter over its labels.
+/// Sums a counter over its labels, truncated to an integer.
 fn read(page: &str, counter: &str) -> Option<u64> {
     read_exactly(page, counter).map(|sum| sum as u64)
 }
 
-/// The same with its fraction.
+/// Sums a metric over its labels.
 fn read_exactly(page: &str, counter: &str) -> Option<f64> {
     let values = page.lines().filter_map(|line| {
         let rest = line.strip_prefix(counter)?;
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn asks_a_listener() {
+    async fn counters_are_scraped_from_a_listener() {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}/metrics", listener.local_addr().unwrap());
         tokio::spawn(async move {

@@ -26,19 +26,19 @@ use crate::{
     transcript::Texts,
 };
 
-/// Messages under way while the rooms are filled.
+/// The number of messages in flight while the rooms are filled.
 const UNDER_WAY: usize = 1_024;
 
-/// Words that there are. How often one is said goes down with its number, as in any language.
+/// The vocabulary size. A word's frequency falls with its rank, as in natural language.
 const WORDS: f64 = 100_000.0;
 
-/// Han letters that there are.
+/// The number of distinct Han characters.
 const LETTERS: f64 = 3_000.0;
 
 /// How long the index may take to catch up.
 const CATCHING_UP: Duration = Duration::from_secs(1_800);
 
-/// Rooms of a search in some rooms.
+/// The number of rooms in a search that is restricted to rooms.
 const SOME: usize = 200;
 
 /// Runs the test; returns whether it passed.
@@ -102,7 +102,7 @@ async fn measure(args: &SearchArgs, target: &Target) -> Result<Report> {
     Ok(report)
 }
 
-/// Says all messages, room by room in turn.
+/// Sends all messages, round-robin over the rooms.
 async fn say(clients: &[Client], rooms: &Arc<[String]>, args: &SearchArgs) -> Result<()> {
     let (next, all, seed) = (Arc::new(AtomicU64::new(0)), u64::from(args.messages), args.common.seed);
     let mut senders = JoinSet::new();
@@ -124,7 +124,7 @@ async fn say(clients: &[Client], rooms: &Arc<[String]>, args: &SearchArgs) -> Re
     Ok(())
 }
 
-/// Waits until all that was said until now can be found.
+/// Waits until the index contains all messages sent so far.
 async fn catch_up(client: &Client) -> Result<()> {
     let now_s = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH)?.as_secs() as i64;
     let (begun, request) = (Instant::now(), asked("w1"));
@@ -137,13 +137,14 @@ async fn catch_up(client: &Client) -> Result<()> {
     }
 }
 
-/// A number from 1 to `end`, half of them below its square root: a few words are said all the time.
+/// Draws a log-uniform rank from 1 to `end`. Half of the ranks are below its square root, so a few words are very
+/// frequent.
 fn rank(dice: &mut Writer, end: f64) -> u32 {
     let even = dice.below(1 << 24) as f64 / f64::from(1 << 24);
     (end.ln() * even).exp() as u32
 }
 
-/// Four of five are words, the others Han letters; each some 80 characters.
+/// Generates a message. Four in five consist of 14 words, and the others of 40 Han characters.
 fn text(seed: u64, number: u64) -> String {
     let mut dice = Writer::new(seed, number);
     if !number.is_multiple_of(5) {
@@ -157,24 +158,24 @@ fn asked(text: &str) -> SearchMessagesRequest {
     SearchMessagesRequest { text: text.to_owned(), ..SearchMessagesRequest::default() }
 }
 
-/// What people search for.
+/// The kinds of search query.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     Rare,
     Two,
-    /// A word of one message in twenty.
+    /// A word that occurs in one message in twenty.
     Common,
-    /// Two Han letters of one in thirty-five.
+    /// Two Han characters that occur in one message in thirty-five.
     Letters,
-    /// The most frequent word, in some rooms.
+    /// The most frequent word, in a subset of the rooms.
     InRooms,
-    /// The same in all.
+    /// The most frequent word, in all rooms.
     Frequent,
 }
 
 const KINDS: [Kind; 6] = [Kind::Rare, Kind::Two, Kind::Common, Kind::Letters, Kind::InRooms, Kind::Frequent];
 
-/// One searcher: one search after the other. Each with how long it took, and how much it found.
+/// Runs searches sequentially until `until`. Returns the kind, latency and number of hits of each.
 async fn search(
     client: Client,
     mut dice: Writer,
@@ -204,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_said_as_often_as_the_searches_want_them() {
+    fn generated_words_have_expected_frequencies() {
         let all: Vec<String> = (0..20_000).map(|number| text(1, number)).collect();
         let share = |word: &str| {
             let has = all.iter().filter(|text| text.split(' ').any(|said| said == word) || text.ends_with(word));

@@ -28,7 +28,6 @@ use crate::{
 const TIME_TO_CANCEL: Duration = Duration::from_secs(10);
 const AGENT: &str = concat!("hansard-load/", env!("CARGO_PKG_VERSION"));
 
-/// A cluster under load.
 pub(crate) struct Target {
     routers: Vec<String>,
     /// The first router's WebSocket URL, if a ready file provides it.
@@ -39,7 +38,7 @@ pub(crate) struct Target {
     dev: Option<Dev>,
 }
 
-/// A node of a cluster of our own.
+/// A node of a cluster that the test started.
 pub(crate) struct DevNode {
     pub(crate) id: u64,
     pub(crate) name: String,
@@ -47,14 +46,14 @@ pub(crate) struct DevNode {
 }
 
 impl DevNode {
-    /// Ends its process: in order, or at once.
+    /// Stops the node's process, with SIGTERM if `graceful` and otherwise with SIGKILL.
     pub(crate) fn end(&self, in_order: bool) -> Result<()> {
         let pid = i32::try_from(self.pid).ok().and_then(Pid::from_raw).context("the node is down")?;
         Ok(kill_process(pid, if in_order { Signal::TERM } else { Signal::KILL })?)
     }
 }
 
-/// What `hansard dev --ready-file` tells.
+/// The contents of the file that `hansard dev --ready-file` writes.
 #[derive(Deserialize)]
 struct Ready {
     routers: Vec<Server>,
@@ -64,7 +63,7 @@ struct Ready {
 
 #[derive(Deserialize)]
 struct Server {
-    /// Nodes have one.
+    /// Set only for nodes.
     #[serde(default)]
     id: String,
     #[serde(default)]
@@ -77,7 +76,8 @@ struct Server {
     pid: u32,
 }
 
-/// Does something to the cluster that is asked for, and stops what was started, also after Ctrl-C or a termination.
+/// Runs `work` against the cluster that the arguments select. Then stops any cluster that it started, even after SIGINT
+/// or SIGTERM.
 pub(crate) async fn with_target<T>(common: &Common, work: impl AsyncFnOnce(&Target) -> Result<T>) -> Result<T> {
     let mut terminated = signal(SignalKind::terminate())?;
     let mut interrupted = signal(SignalKind::interrupt())?;
@@ -144,12 +144,12 @@ impl Target {
         Ok(())
     }
 
-    /// Opens a session of its own.
+    /// Opens a new session.
     pub(crate) async fn connect(&self) -> Result<Client> {
         self.connect_as(&self.token).await
     }
 
-    /// The same for whoever has this token.
+    /// Opens a new session with the given token.
     pub(crate) async fn connect_as(&self, token: &str) -> Result<Client> {
         let mut config = Config::new(self.routers.iter(), token.trim());
         config.agent = AGENT.to_owned();
@@ -158,7 +158,7 @@ impl Target {
         Ok(Client::connect(config).await?)
     }
 
-    /// Opens so many sessions, a bounded number at once.
+    /// Opens `count` sessions, with bounded concurrency.
     pub(crate) async fn connect_many(&self, count: u32) -> Result<Vec<Client>> {
         const AT_ONCE: usize = 32;
         let mut clients = Vec::with_capacity(count as usize);
@@ -175,12 +175,12 @@ impl Target {
         Ok(Sockets::new(self.ca.clone(), Vec::new()).connect(url).await?)
     }
 
-    /// The first frame of a WebSocket session.
+    /// Returns the first frame for a WebSocket session.
     pub(crate) fn hello(&self) -> Hello {
         Hello { token: self.token.trim().to_owned(), agent: AGENT.to_owned(), ..Hello::default() }
     }
 
-    /// A node of a cluster of our own, as it runs now.
+    /// Returns the current id and pid of a node of the `--dev` cluster.
     pub(crate) fn node(&self, index: usize) -> Result<DevNode> {
         let path = self.dev()?.ready_file();
         let ready = read_ready(&path)?;
@@ -189,12 +189,12 @@ impl Target {
         Ok(DevNode { id, name: node.name, pid: node.pid })
     }
 
-    /// Starts a process of a cluster of our own again, and waits until it is ready.
+    /// Restarts a process of the `--dev` cluster, and waits until it is ready.
     pub(crate) async fn restart(&self, name: &str) -> Result<()> {
         self.dev()?.control("restart", name).await
     }
 
-    /// Removes the data of a node of a cluster of our own whose process is ending.
+    /// Waits for a node of the `--dev` cluster to exit, and removes its data.
     pub(crate) async fn wipe(&self, node: &DevNode) -> Result<()> {
         let begun = Instant::now();
         while process::usage(node.pid).is_some_and(|usage| usage.rss_bytes > 0) {
@@ -205,7 +205,7 @@ impl Target {
         std::fs::remove_dir_all(&data).with_context(|| format!("cannot remove {}", data.display()))
     }
 
-    /// Bytes of the search index of a cluster of our own.
+    /// Returns the size of the `--dev` cluster's search index in bytes.
     pub(crate) fn search_bytes(&self) -> Option<u64> {
         let files = std::fs::read_dir(self.dev.as_ref()?.data().join("search/index")).ok()?;
         Some(files.filter_map(|file| file.ok()?.metadata().ok()).map(|file| file.len()).sum())

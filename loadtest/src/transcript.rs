@@ -8,27 +8,27 @@ use hansard_client::v1::Event;
 
 use crate::payload::{Stamp, Writer};
 
-/// Which texts a room gets.
+/// Determines the texts that are sent to a room.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Texts {
     pub(crate) seed: u64,
-    /// The room's number among those of the test.
+    /// The room's number within the test.
     pub(crate) room: u32,
     pub(crate) bytes: usize,
 }
 
 impl Texts {
-    /// The text of a message by its number.
+    /// Returns the text of message number `counter`.
     pub(crate) fn of(self, counter: u64) -> String {
         let stamp = Stamp { publisher: self.room, counter, intended_us: 0 };
         Writer::new(self.seed, u64::from(self.room) << 40 | counter).text(stamp, self.bytes)
     }
 }
 
-/// What was sent to a room, and where it was acked to be.
+/// The messages sent to a room, and the seqs in their acks.
 pub(crate) struct Transcript {
     pub(crate) texts: Texts,
-    /// By the messages' numbers; 0 where nothing was acked.
+    /// The acked seq of each message, indexed by message number. 0 means not acked.
     acks: Mutex<Vec<u64>>,
 }
 
@@ -41,24 +41,24 @@ impl Transcript {
         self.acks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The next message's number.
+    /// Allocates the next message number.
     pub(crate) fn next(&self) -> u64 {
         let mut acks = self.acks();
         acks.push(0);
         acks.len() as u64 - 1
     }
 
-    /// It was acked.
+    /// Records a message's ack.
     pub(crate) fn acked(&self, counter: u64, seq: u64) {
         self.acks()[counter as usize] = seq;
     }
 
-    /// How many messages were acked.
+    /// Returns the number of acked messages.
     pub(crate) fn count(&self) -> u64 {
         self.acks().iter().filter(|seq| **seq != 0).count() as u64
     }
 
-    /// The number of the message that an event is, if it is what was sent, where it was acked to be.
+    /// Returns the event's message number, if its text is as sent and its seq matches the ack.
     pub(crate) fn find(&self, event: &Event) -> Option<u64> {
         let stamp = Stamp::read(&event.text).filter(|stamp| stamp.publisher == self.texts.room)?;
         let acked = *self.acks().get(stamp.counter as usize)?;
@@ -66,13 +66,13 @@ impl Transcript {
         fits.then_some(stamp.counter)
     }
 
-    /// Begins to compare the whole room.
+    /// Starts a comparison with the whole room.
     pub(crate) fn reading(&self) -> Readback<'_> {
         Readback { transcript: self, seen: vec![false; self.acks().len()], wrong: 0, doubled: 0 }
     }
 }
 
-/// A room that is read once from end to end.
+/// The state of one complete read of a room.
 pub(crate) struct Readback<'a> {
     transcript: &'a Transcript,
     seen: Vec<bool>,
@@ -80,14 +80,14 @@ pub(crate) struct Readback<'a> {
     doubled: u64,
 }
 
-/// The messages that a readback found lost, doubled or wrong.
+/// Counts of the messages that a readback found to be lost, duplicated or wrong.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct ReadbackErrors {
-    /// Acked, and not there.
+    /// Acked but not stored.
     pub(crate) lost: u64,
-    /// There twice.
+    /// Stored more than once.
     pub(crate) doubled: u64,
-    /// Other than what was sent, or elsewhere than it was acked to be.
+    /// Stored with a different text, or at a different seq than was acked.
     pub(crate) wrong: u64,
 }
 
@@ -112,7 +112,7 @@ impl ReadbackErrors {
 }
 
 impl Readback<'_> {
-    /// One of its events.
+    /// Checks one of the room's events.
     pub(crate) fn see(&mut self, event: &Event) {
         if event.kind != "message" {
             return;
@@ -123,7 +123,7 @@ impl Readback<'_> {
         }
     }
 
-    /// All of it was read.
+    /// Returns the errors, once the whole room has been read.
     pub(crate) fn found(self) -> ReadbackErrors {
         let acks = self.transcript.acks();
         let lost = acks.iter().zip(&self.seen).filter(|(acked, seen)| **acked != 0 && !**seen).count() as u64;
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn finds_what_is_lost_doubled_and_wrong() {
+    fn readback_detects_lost_duplicated_and_wrong_messages() {
         let transcript = Transcript::new(Texts { seed: 1, room: 7, bytes: 100 });
         for seq in [2, 3, 4] {
             transcript.acked(transcript.next(), seq);
@@ -148,7 +148,7 @@ mod tests {
         assert_eq!((transcript.next(), transcript.count()), (3, 3));
         let mut whole = transcript.reading();
         (0..4).for_each(|number| whole.see(&event(number + 2, transcript.texts.of(number))));
-        assert_eq!(whole.found(), ReadbackErrors::default(), "what nobody heard of may be there");
+        assert_eq!(whole.found(), ReadbackErrors::default(), "an unacked message may be stored");
         let mut bad = transcript.reading();
         bad.see(&event(2, transcript.texts.of(0)));
         bad.see(&event(2, transcript.texts.of(0)));

@@ -1,4 +1,4 @@
-//! Thresholds, such as `delivery.p99 < 200ms`: how they are read, and whether they held.
+//! Parses and evaluates thresholds such as `delivery.p99 < 200ms`.
 
 use std::{fmt, str::FromStr};
 
@@ -16,8 +16,8 @@ const OF_AN_OPERATION: &str = "p50, p99, p99.9 or any other percentile, mean, ma
 const OF_THE_RUN: &str = "errors.rate, errors.count, refusals.rate, refusals.count, sessions.peak, cost.session, \
                           cost.connect and cost.delivery";
 
-/// A condition that a run has to meet: `FIGURE < LIMIT`, for all phases that count, or `FIGURE < LIMIT in PHASE`.
-/// In files it is a string.
+/// A condition that a run must meet: `METRIC < LIMIT` over all measured phases, or `METRIC < LIMIT in PHASE`. It is
+/// serialised as a string.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Threshold {
@@ -30,7 +30,7 @@ pub struct Threshold {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Figure {
-    /// A percentile, or else the mean.
+    /// A latency or service time: the percentile `percent`, or the mean if that is `None`.
     Time {
         operation: Operation,
         service: bool,
@@ -38,7 +38,7 @@ enum Figure {
     },
     Count(Operation),
     Rate(Operation),
-    /// Refusals or else errors, of one operation or of all, as a share of the attempts or as a count.
+    /// Refusals or errors, of one operation or of all, as a fraction of the attempts or as a count.
     Failures {
         operation: Option<Operation>,
         refusals: bool,
@@ -59,7 +59,7 @@ enum Comparison {
     Above,
 }
 
-/// What a figure is measured in: milliseconds, bytes, a part of 1, one a second, or pieces.
+/// A metric's unit. Times are in milliseconds, shares are fractions of 1, and rates are per second.
 #[derive(Clone, Copy)]
 enum Unit {
     Time,
@@ -145,7 +145,7 @@ impl Figure {
         }
     }
 
-    /// `None` if nothing of the kind was measured.
+    /// Returns the metric's value, or `None` if it was not measured.
     fn value(self, totals: &Totals, costs: &Costs) -> Option<f64> {
         match self {
             Self::Time { operation, service, percent } => {
@@ -175,12 +175,12 @@ impl Figure {
 }
 
 impl Threshold {
-    /// The one phase that it is about, if it names one. Whoever knows the phases refuses a name that is none of them.
+    /// Returns the phase that the threshold names, if any. The caller must check that this phase exists.
     pub fn phase(&self) -> Option<&str> {
         self.phase.as_deref()
     }
 
-    /// A threshold of something that was not measured is broken: nothing shows that it held.
+    /// Evaluates the threshold. It fails if its metric was not measured.
     pub(super) fn check(&self, totals: &Totals, costs: &Costs) -> ThresholdVerdict {
         let value = self.figure.value(totals, costs);
         let passed = value.is_some_and(|value| match self.comparison {

@@ -1,4 +1,4 @@
-//! Figures over time, in bounded memory: when there are too many stretches, each two become one.
+//! A time series of figures in bounded memory. When there are too many windows, adjacent pairs are merged.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,10 @@ use super::{
     units::rounded,
 };
 
-/// About as many as a plot has pixels for. It is even, so that they pair.
+/// Roughly a plot's width in pixels. It must be even, so that windows can be paired.
 pub(super) const MOST_POINTS: usize = 480;
 
-/// CPU over the time in which it was measured, and the latest memory.
+/// The CPU time used over a measured period, and the latest memory size.
 #[derive(Clone, Copy, Default)]
 struct Consumption {
     cpu_us: u64,
@@ -31,7 +31,7 @@ impl Consumption {
     }
 }
 
-/// What happened in a stretch of time. It keeps histograms, as percentiles can't be merged.
+/// The measurements of one time window. It keeps histograms, because percentiles cannot be merged.
 #[derive(Clone, Default)]
 pub(super) struct Stretch {
     latencies: BTreeMap<Operation, Histogram>,
@@ -92,7 +92,8 @@ impl Stretch {
             .for_each(|(role, consumption)| self.servers.entry(*role).or_default().extend(*consumption));
     }
 
-    /// Rates are over the time that the workers measured, so that a stretch that is not full shows no dip.
+    /// Converts the window to a point. Rates use the time that the workers measured, so that a partial window shows no
+    /// dip.
     pub(super) fn point(&self, at: f64, seconds: f64) -> Point {
         let workers = || self.workers.values();
         let measured_us = workers().map(|(consumption, _)| consumption.elapsed_us).max().unwrap_or(0);
@@ -120,11 +121,11 @@ impl Stretch {
     }
 }
 
-/// Stretches of equal length, from the start of the run.
+/// Windows of equal length from the start of the run.
 #[derive(Default)]
 pub(super) struct Timeline {
     stretches: Vec<Stretch>,
-    /// A stretch lasts two to the power of this many seconds.
+    /// Each window lasts `2^halvings` seconds.
     halvings: u32,
 }
 
@@ -146,7 +147,8 @@ impl Timeline {
         self.stretches[index].extend(stretch);
     }
 
-    /// A worker that was silent for a stretch still had the sessions and the memory that it last told of.
+    /// Converts the windows to points. A worker that did not report in a window keeps its last known sessions and
+    /// memory.
     pub(super) fn points(self) -> Vec<Point> {
         let seconds = (1_u64 << self.halvings) as f64;
         let mut latest = BTreeMap::new();

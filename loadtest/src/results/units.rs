@@ -1,6 +1,6 @@
-//! Figures as people read them.
+//! Formats figures for display.
 
-/// With three digits that mean something, and no zeros at the end of a fraction.
+/// Formats a number with up to three significant digits, without trailing zeros in the fraction.
 pub(super) fn short(value: f64) -> String {
     let decimals = match value.abs() {
         99.95.. => 0,
@@ -11,7 +11,7 @@ pub(super) fn short(value: f64) -> String {
     if decimals == 0 { text } else { text.trim_end_matches('0').trim_end_matches('.').to_owned() }
 }
 
-/// `1,234,567`
+/// Formats a count, such as `1,234,567`.
 pub(super) fn count(value: u64) -> String {
     let digits = value.to_string();
     let mut text = String::new();
@@ -24,12 +24,12 @@ pub(super) fn count(value: u64) -> String {
     text
 }
 
-/// `0.25` or `12,345`
+/// Formats a number, such as `0.25` or `12,345`.
 pub(super) fn number(value: f64) -> String {
     if value >= 100.0 { count(value.round() as u64) } else { short(value) }
 }
 
-/// `850 µs`, `12.3 ms`, `1.5 s`
+/// Formats a latency, such as `850 µs`, `12.3 ms` or `1.5 s`.
 pub(super) fn time(ms: f64) -> String {
     match ms {
         999.5.. => format!("{} s", short(ms / 1e3)),
@@ -38,7 +38,7 @@ pub(super) fn time(ms: f64) -> String {
     }
 }
 
-/// `1.9 KB`, in powers of 1,000.
+/// Formats a size in powers of 1,000, such as `1.9 KB`.
 pub(super) fn bytes(value: f64) -> String {
     match value {
         999.5e6.. => format!("{} GB", short(value / 1e9)),
@@ -48,7 +48,7 @@ pub(super) fn bytes(value: f64) -> String {
     }
 }
 
-/// A share as `0.25 %`. What is not nothing is never shown as 0.
+/// Formats a fraction as a percentage, such as `0.25 %`. A non-zero value is never shown as 0.
 pub(super) fn percent(share: f64) -> String {
     let percent = share * 100.0;
     if percent > 0.0 && percent < 0.01 {
@@ -58,12 +58,12 @@ pub(super) fn percent(share: f64) -> String {
     format!("{} %", short(percent))
 }
 
-/// Cuts a figure for JSON to three decimals.
+/// Rounds a figure to three decimals for JSON.
 pub(super) fn rounded(value: f64) -> f64 {
     (value * 1e3).round() / 1e3
 }
 
-/// `4:05` or `26:04:05`
+/// Formats elapsed time, such as `4:05` or `26:04:05`.
 pub(super) fn clock(seconds: f64) -> String {
     let seconds = seconds.round() as u64;
     match seconds / 3_600 {
@@ -72,7 +72,7 @@ pub(super) fn clock(seconds: f64) -> String {
     }
 }
 
-/// `45 s`, `4 min 5 s`, `26 h 4 min`
+/// Formats a duration, such as `45 s`, `4 min 5 s` or `26 h 4 min`.
 pub(super) fn span(seconds: f64) -> String {
     let seconds = seconds.round() as u64;
     match (seconds / 3_600, seconds / 60 % 60, seconds % 60) {
@@ -84,7 +84,7 @@ pub(super) fn span(seconds: f64) -> String {
     }
 }
 
-/// Somebody else's text on one line, with nothing that a terminal would obey.
+/// Replaces control characters with spaces, so that untrusted text stays on one line and cannot control the terminal.
 pub(super) fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }

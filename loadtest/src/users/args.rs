@@ -10,7 +10,7 @@ use clap::{ArgGroup, Args, value_parser};
 use super::{link::Secret, scenario::Span};
 use crate::args::Output;
 
-/// The variable that has the secret of controller and workers.
+/// The environment variable for the secret that the controller and the workers share.
 pub(super) const SECRET_VARIABLE: &str = "HANSARD_LOAD_SECRET";
 
 const DEV: &str = "Temporary cluster";

@@ -1,38 +1,39 @@
-//! The controller's clock, which every worker keeps a copy of: a message's latency spans two processes.
+//! The controller's clock. Every worker keeps a copy, because a message's latency spans two processes.
 
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-/// Microseconds since 1970, as the controller counts them. It never jumps.
+/// A monotonic clock that gives the controller's time in microseconds since 1970.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Clock {
     origin: Instant,
     at_origin: u64,
 }
 
-/// How a worker's machine's clock stands to the controller's, in microseconds.
+/// The offset of a worker's clock from the controller's clock, in microseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Offset {
-    /// What has to be added to it.
+    /// The amount to add to the worker's clock.
     pub(super) behind: i64,
-    /// By how much that may be wrong.
+    /// The maximum error of `behind`.
     pub(super) uncertainty: u64,
 }
 
 impl Offset {
-    /// From a question that was asked and answered at these times of the worker's clock.
+    /// Estimates the offset from one round trip. `sent` and `received` are on the worker's clock.
     pub(super) fn measure(asked: u64, controller: u64, answered: u64) -> Self {
         let uncertainty = answered.saturating_sub(asked).div_ceil(2);
         let behind = controller as i64 - asked.midpoint(answered) as i64;
-        // Clocks that agree as far as can be told, as on one machine, are closer than the estimate would be.
+        // Use 0 if the offset is within the uncertainty: such clocks, as on one machine, agree better than the
+        // estimate.
         Self { behind: if behind.unsigned_abs() <= uncertainty { 0 } else { behind }, uncertainty }
     }
 }
 
 impl Clock {
-    /// This machine's.
+    /// Returns this machine's clock.
     pub(super) fn new() -> Self {
         let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         Self { origin: Instant::now(), at_origin: since_1970.as_micros() as u64 }
@@ -51,7 +52,7 @@ impl Clock {
     }
 }
 
-/// From one time to a later one; nothing if it is earlier.
+/// Returns the duration from `from` to `to`, or zero if `to` is earlier.
 pub(super) fn between(from: u64, to: u64) -> Duration {
     Duration::from_micros(to.saturating_sub(from))
 }
@@ -61,7 +62,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn corrects_only_what_it_can_tell() {
+    fn offset_within_uncertainty_is_treated_as_zero() {
         assert_eq!(Offset::measure(1_000, 1_150, 1_200), Offset { behind: 0, uncertainty: 100 });
         assert_eq!(Offset::measure(1_000, 6_100, 1_200), Offset { behind: 5_000, uncertainty: 100 });
         assert_eq!(Offset::measure(1_000, 100, 1_200).behind, -1_000);

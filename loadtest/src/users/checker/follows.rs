@@ -1,4 +1,4 @@
-//! What each person of a worker has got of each of their rooms, over all their sessions.
+//! Tracks the events that each of a worker's users has received in each room, across all their sessions.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -17,28 +17,29 @@ use crate::{
     users::plan::{Rooms, subject},
 };
 
-/// Skipped stretches that are remembered in case they come late. Further ones count as holes at once.
+/// The maximum number of skipped ranges that are remembered in case they arrive late. Further ranges count as holes
+/// immediately.
 const SKIPS: usize = 100_000;
 
-/// One person in one room.
+/// One user's state in one room.
 #[derive(Clone, Copy, Debug, Default)]
 struct Follow {
     room: u32,
-    /// The highest seq that has come.
+    /// The highest seq received.
     cursor: u64,
     digest: u64,
-    /// A hole was counted, so the digest can't be right.
+    /// Whether a hole was already counted, in which case the digest cannot match.
     has_hole: bool,
 }
 
-/// The follows of a range of people, numbered from 0. Each costs 24 bytes, however much is said.
+/// The follows of a range of users, numbered from 0. Each takes 24 bytes, regardless of the number of messages.
 #[derive(Debug, Default)]
 pub(crate) struct Follows {
     people: Range<u32>,
-    /// Where each person's follows begin, and where the last one's end.
+    /// The index of each user's first follow, and finally the total number of follows.
     starts: Vec<u32>,
     follows: Vec<Follow>,
-    /// The last seq of each skipped stretch, by its follow and its first seq.
+    /// The last seq of each skipped range, keyed by follow index and first seq.
     skips: BTreeMap<(usize, u64), u64>,
     rooms: Vec<RoomState>,
     room_numbers: HashMap<String, u32>,
@@ -55,7 +56,7 @@ impl Follows {
         Self { people, starts, follows, rooms, ..Self::default() }
     }
 
-    /// Takes news of the rooms from the number `first` on.
+    /// Updates the states of the rooms, starting at room number `first`.
     pub(crate) fn update_rooms(&mut self, first: u32, states: Vec<RoomState>) {
         for ((number, room), state) in (0..).zip(&mut self.rooms).skip(first as usize).zip(states) {
             if room.id.is_empty() {
@@ -65,7 +66,7 @@ impl Follows {
         }
     }
 
-    /// From now on everybody has to get all that comes after the rooms' heads.
+    /// Starts checking: every user must receive all events after the rooms' current heads.
     pub(crate) fn begin(&mut self) {
         self.follows.iter_mut().for_each(|follow| follow.cursor = self.rooms[follow.room as usize].head);
     }
@@ -91,13 +92,14 @@ impl Follows {
         &self.rooms[room as usize].id
     }
 
-    /// A person's follow of a room; `None` if they are no member.
+    /// Returns the index of a user's follow of a room, or `None` if the user is not a member.
     pub(crate) fn find(&self, person: u32, room_id: &str) -> Option<usize> {
         let (room, own) = (self.room_numbers.get(room_id)?, self.of(person));
         Some(own.start + self.follows[own].binary_search_by_key(room, |follow| follow.room).ok()?)
     }
 
-    /// The same, for a room of which the person was shown something, which only a member may be.
+    /// Like [`Self::find`], for a room of which the user received `what`. Records a violation if the user is not a
+    /// member.
     pub(crate) fn permit(&self, person: u32, room_id: &str, what: &str, recorder: &mut Recorder) -> Option<usize> {
         let follow = self.find(person, room_id);
         if follow.is_none() {
@@ -107,14 +109,14 @@ impl Follows {
         follow
     }
 
-    /// A search has found something. People may well be in rooms of earlier runs, of which nothing is known here.
+    /// Checks a search hit. Hits in unknown rooms are ignored, because users may belong to rooms of earlier runs.
     pub(crate) fn on_search_hit(&self, person: u32, room_id: &str, recorder: &mut Recorder) {
         if self.room_numbers.contains_key(room_id) {
             self.permit(person, room_id, "a search result", recorder);
         }
     }
 
-    /// A page of history has come, whose events and gaps must cover what it speaks of.
+    /// Checks a page of history, whose events and gaps must cover its whole seq range.
     pub(crate) fn on_page(&self, person: u32, room: u32, page: &ListHistoryResponse, recorder: &mut Recorder) {
         let room_id = self.room_id(room);
         if self.permit(person, room_id, "the history", recorder).is_none() || page.from_seq == 0 {
@@ -127,7 +129,7 @@ impl Follows {
         recorder.violation(Violation::Hole, absent, example);
     }
 
-    /// An event has come. Returns its follow, if it is new to the person and theirs to see.
+    /// Checks an event. Returns its follow if the event is new and the user may see it.
     pub(crate) fn on_event(&mut self, person: u32, event: &EventView, recorder: &mut Recorder) -> Option<usize> {
         let index = self.permit(person, event.room, "an event", recorder)?;
         let (seq, cursor) = (event.seq, self.follows[index].cursor);
@@ -149,7 +151,7 @@ impl Follows {
         Some(index)
     }
 
-    /// A gap has come. Nothing may be kept from people who were members all along, so it is a hole.
+    /// Handles a gap. It counts as a hole, because nothing may be hidden from users who were members all along.
     pub(crate) fn on_gap(&mut self, person: u32, gap: &Gap, recorder: &mut Recorder) {
         if let Some(index) = self.permit(person, &gap.room, "a gap", recorder) {
             self.skip_until(person, index, gap.to_seq.saturating_add(1), recorder);
@@ -157,7 +159,7 @@ impl Follows {
         }
     }
 
-    /// How many events a person has yet to get.
+    /// Returns the number of events that a user has yet to receive.
     pub(crate) fn backlog(&self, person: u32) -> u64 {
         let own = self.follows[self.of(person)].iter();
         own.map(|follow| self.rooms[follow.room as usize].head.saturating_sub(follow.cursor)).sum()
@@ -171,7 +173,7 @@ impl Follows {
         })
     }
 
-    /// Nothing more will come: compares what everybody got with the rooms as they were read back.
+    /// At the end of the run, compares the events that each user received with the rooms as they were read back.
     pub(crate) fn finish(&self, recorder: &mut Recorder) {
         for person in self.people.clone() {
             for index in self.of(person) {
@@ -198,7 +200,7 @@ impl Follows {
         }
     }
 
-    /// Notes that all between the cursor and `seq` has not come.
+    /// Records the seqs between the cursor and `seq` as skipped.
     fn skip_until(&mut self, person: u32, index: usize, seq: u64, recorder: &mut Recorder) {
         let skipped = self.follows[index].cursor.saturating_add(1)..seq;
         if skipped.is_empty() {
@@ -212,7 +214,7 @@ impl Follows {
         }
     }
 
-    /// Whether a seq had been skipped, which it is no longer.
+    /// Removes `seq` from the skipped ranges. Returns whether it was skipped.
     fn unskip(&mut self, index: usize, seq: u64) -> bool {
         let before = self.skips.range((index, 0)..=(index, seq)).next_back();
         let Some((&(_, from), &to)) = before.filter(|(_, to)| seq <= **to) else { return false };

@@ -1,8 +1,9 @@
-//! Decides whether the cluster kept its promises, without IO.
+//! Checks the cluster's delivery guarantees, without IO.
 //!
-//! Workers check what each session gets ([`Follows`]); the controller checks what is stored against what was acked
-//! ([`RoomAudit`]). A digest of each room's messages joins the two: every reader's must equal that of the record, so
-//! all readers saw the same message at each seq, in whichever worker and over however many sessions.
+//! Workers check the events that each session receives ([`Follows`]). The controller checks the stored messages against
+//! the acks ([`RoomAudit`]). A digest of each room's messages links the two checks: every reader's digest must equal
+//! that of the audit log. This shows that all readers saw the same message at each seq, in any worker and across any
+//! number of sessions.
 
 mod follows;
 mod record;
@@ -15,32 +16,32 @@ use serde::{Deserialize, Serialize};
 
 use super::dice::mix;
 
-/// The kind of the events that people write.
+/// The kind of the events that users send.
 pub(crate) const MESSAGE: &str = "message";
 
-/// What the controller knows of a room.
+/// The controller's view of a room.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct RoomState {
     pub(crate) id: String,
-    /// The seq up to which its followers have to come.
+    /// The seq that the room's followers must reach.
     pub(crate) head: u64,
-    /// Of its stored messages, once they are read back.
+    /// The digest of the room's stored messages, once they have been read back.
     pub(crate) digest: u64,
     /// The latest scheduled send of those messages, in microseconds since the scenario began.
     pub(crate) last_send: u64,
 }
 
-/// What a sender was told of a message.
+/// The outcome of a message, as reported to its sender.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub(crate) struct Receipt {
     pub(crate) room: u32,
     pub(crate) person: u32,
     pub(crate) number: u32,
-    /// Where it is; `None` if it was refused for good.
+    /// The acked seq, or `None` if the message was permanently refused.
     pub(crate) seq: Option<std::num::NonZeroU64>,
 }
 
-/// Adds a message to a digest. A sum does not depend on the order, which is checked apart.
+/// Adds a message to a digest. The digest is a sum and so ignores order, which is checked separately.
 fn add_to_digest(digest: &mut u64, seq: u64, sender: &str, text: &str) {
     let hash = [sender, text].into_iter().fold(mix(seq), |hash, field| {
         let (words, rest) = field.as_bytes().as_chunks::<8>();

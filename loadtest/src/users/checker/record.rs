@@ -1,4 +1,4 @@
-//! Compares what a room holds with what its senders were told.
+//! Compares a room's stored messages with the receipts of their senders.
 
 use std::collections::{BTreeMap, HashMap, hash_map::Entry};
 
@@ -13,20 +13,20 @@ use crate::{
     },
 };
 
-/// How often each kind of violation was found in a room, and the first example.
+/// The count and the first example of each kind of violation found in a room.
 pub(crate) type Findings = BTreeMap<Violation, (u64, String)>;
 
-/// Is given a room's stored events in the order of their pages.
+/// Checks a room's stored events, which must be passed in history order.
 pub(crate) struct RoomAudit<'a> {
     plan: &'a Plan,
     room: RoomState,
-    /// The seq of each message, by its person and number.
+    /// The seq of each stored message, keyed by sender and message number.
     stored: HashMap<(u32, u32), u64>,
     findings: Findings,
 }
 
 impl<'a> RoomAudit<'a> {
-    /// `room` is as it was before anybody spoke.
+    /// `room` is the room's state before any message was sent.
     pub(crate) fn new(plan: &'a Plan, room: RoomState) -> Self {
         Self { plan, room, stored: HashMap::new(), findings: Findings::new() }
     }
@@ -55,8 +55,8 @@ impl<'a> RoomAudit<'a> {
         }
     }
 
-    /// Returns the room as its readers must have seen it, and what is wrong with it. A message without a receipt, whose
-    /// outcome stayed unknown, may be there or not.
+    /// Returns the state that the room's readers must have reached, and the violations found. A message without a
+    /// receipt has an unknown outcome, and may or may not be stored.
     pub(crate) fn finish(mut self, head: u64, receipts: &[Receipt]) -> (RoomState, Findings) {
         self.note_hole_before(head + 1);
         self.room.head = self.room.head.max(head);

@@ -1,4 +1,4 @@
-//! Each kind of fault is planted, and must be found as that kind and as no other.
+//! Injects each kind of fault, and checks that it is reported as exactly that kind.
 
 use std::num::NonZeroU64;
 
@@ -13,10 +13,10 @@ use crate::{
     users::{plan::Plan, scenario::Source, text::Stamp},
 };
 
-/// The head of both rooms before anybody speaks.
+/// The head seq of both rooms before any message is sent.
 const BASE: u64 = 10;
 
-/// Four people in two rooms. One of them reads `room0`, in which four messages are said.
+/// Four users in two rooms. One user reads `room0`, to which four messages are sent.
 struct World {
     plan: Plan,
     reader: u32,
@@ -33,7 +33,7 @@ impl World {
         RoomState { id: format!("room{number}"), head: BASE, ..RoomState::default() }
     }
 
-    /// The message with this number, at the seq so far after the base.
+    /// Returns message `number` at seq `BASE + offset`.
     fn message(&self, offset: u64, number: u32) -> Event {
         let text = Stamp { person: self.reader, number, intended: number.into() }.text(&self.plan);
         Event { room: "room0".into(), seq: BASE + offset, kind: MESSAGE.into(), text, ..Event::default() }
@@ -43,7 +43,7 @@ impl World {
         offsets.iter().map(|offset| self.message((*offset).into(), *offset)).collect()
     }
 
-    /// Reads back a record, after messages 1 to 4 were acked in their order and message 9 was refused.
+    /// Audits the `stored` events, given that messages 1 to 4 were acked in order and message 9 was refused.
     fn audit(&self, stored: &[Event]) -> (RoomState, Vec<(&'static str, u64)>) {
         let receipt = |number, seq| Receipt { room: 0, person: self.reader, number, seq: NonZeroU64::new(seq) };
         let receipts: Vec<_> = (1..=4).map(|n| receipt(n, BASE + u64::from(n))).chain([receipt(9, 0)]).collect();
@@ -53,7 +53,7 @@ impl World {
         (room, findings.into_iter().map(|(kind, (count, _))| (kind.name(), count)).collect())
     }
 
-    /// What is found if the reader gets these events and then `more`, while the record is right.
+    /// Delivers `events` to the reader and runs `more`, with a correct audit log. Returns the violations found.
     fn deliver_and(&self, events: &[Event], more: impl FnOnce(&mut Follows, &mut Recorder)) -> String {
         let (mut follows, mut recorder) =
             (Follows::new(&self.plan.rooms, self.reader..self.reader + 1), Recorder::new());
@@ -80,7 +80,7 @@ impl World {
 }
 
 #[test]
-fn finds_what_is_wrong_with_the_order_of_deliveries() {
+fn lost_duplicated_and_reordered_deliveries_are_detected() {
     let world = World::new();
     for (offsets, expected) in [
         (&[1, 2, 3, 4][..], ""),
@@ -99,7 +99,7 @@ fn finds_what_is_wrong_with_the_order_of_deliveries() {
 }
 
 #[test]
-fn finds_a_reader_who_saw_something_else_than_is_stored() {
+fn delivery_that_differs_from_stored_message_is_detected() {
     let world = World::new();
     let mut other_sender = world.messages(&[1, 2, 3, 4]);
     other_sender[1].sender = "somebody".into();
@@ -110,7 +110,7 @@ fn finds_a_reader_who_saw_something_else_than_is_stored() {
 }
 
 #[test]
-fn finds_what_somebody_may_not_see_and_pages_with_holes() {
+fn forbidden_content_and_incomplete_pages_are_detected() {
     let world = World::new();
     let (reader, mut events) = (world.reader, world.messages(&[1, 2, 3, 4]));
     let page = ListHistoryResponse { events: world.messages(&[1, 3]), from_seq: 11, to_seq: 13, ..Default::default() };
@@ -124,12 +124,12 @@ fn finds_what_somebody_may_not_see_and_pages_with_holes() {
 }
 
 #[test]
-fn finds_what_is_wrong_with_the_record() {
+fn audit_detects_mismatches_between_acks_and_stored_messages() {
     let world = World::new();
     let with = |last| [world.messages(&[1, 2, 3, 4]), vec![last]].concat();
     let garbled = Event { text: world.message(5, 5).text.replace('.', "!"), ..world.message(5, 5) };
     let moved = [world.message(1, 2), world.message(2, 1), world.message(3, 3), world.message(4, 4)];
-    assert_eq!(world.audit(&with(world.message(5, 5))).1, [], "its outcome was unknown");
+    assert_eq!(world.audit(&with(world.message(5, 5))).1, [], "a message with an unknown outcome may be stored");
     assert_eq!(world.audit(&world.messages(&[1, 2, 3])).1, [("lost", 1)]);
     assert_eq!(world.audit(&moved).1, [("lost", 2)]);
     assert_eq!(world.audit(&with(garbled)).1, [("lost", 1)]);

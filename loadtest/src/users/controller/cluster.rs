@@ -1,4 +1,5 @@
-//! The cluster under load: how to get in, what to measure, and whether it may be loaded at all.
+//! The cluster under load: its addresses and credentials, the servers to measure, and the check that it is meant for
+//! load tests.
 
 use std::path::{Path, PathBuf};
 
@@ -24,26 +25,26 @@ use crate::{
 /// The reasons with which routers refuse a trunk.
 const SCOPE_MISSING: &str = "SCOPE_MISSING";
 const NOT_FOR_LOAD_TESTS: &str = "NOT_FOR_LOAD_TESTS";
-/// gRPC's codes for the latter, and for a router of a release without trunks.
+/// The gRPC codes for `NOT_FOR_LOAD_TESTS`, and for a router that is too old to support trunks.
 const FAILED_PRECONDITION: i32 = 9;
 const UNIMPLEMENTED: i32 = 12;
-/// The most routers that `hansard dev` starts.
+/// The maximum number of routers that `hansard dev` starts.
 const DEV_ROUTERS: u32 = 64;
 
 pub(super) struct Cluster {
     pub(super) access: Access,
-    /// Names the servers' processes as they are now.
+    /// The file that lists the servers' current processes.
     pub(super) ready_file: Option<PathBuf>,
-    /// Without it: the servers whose metrics were named.
+    /// The servers whose metrics URLs were given, for use without a ready file.
     scraped: Vec<Server>,
 }
 
-/// What `hansard dev --ready-file` tells.
+/// The contents of the file that `hansard dev --ready-file` writes.
 #[derive(Deserialize)]
 struct Ready {
     routers: Vec<Process>,
     nodes: Vec<Process>,
-    /// Only of a cluster for load tests.
+    /// Present only for a load-test cluster.
     #[serde(flatten)]
     credentials: Option<Credentials>,
 }
@@ -56,7 +57,7 @@ struct Process {
     in_dmz: bool,
     grpc: String,
     ws: String,
-    /// 0 while it is down.
+    /// 0 while the process is down.
     pid: u32,
 }
 
@@ -68,7 +69,8 @@ struct Credentials {
     audience: String,
 }
 
-/// Starts a cluster with as many routers as the scenario needs, and without the workers that it does not.
+/// Starts a cluster with as many routers as the scenario needs. Disables search and files if the scenario does not use
+/// them.
 pub(super) fn spawn_dev(args: &UsersArgs, scenario: &Scenario) -> Result<Dev> {
     let per_process = capacity::sockets_per_process();
     let routers = args.routers.map_or(capacity::routers(scenario, per_process), u32::from);
@@ -106,7 +108,7 @@ fn refusal(cluster: &str) -> anyhow::Error {
 }
 
 impl Cluster {
-    /// Reads what the command line names. It speaks to nobody.
+    /// Builds the cluster's description from the command line, without contacting it.
     pub(super) fn find(args: &UsersArgs, dev: Option<&Dev>) -> Result<Self> {
         let ready_file = dev.map(Dev::ready_file).or_else(|| args.ready_file.clone());
         let (routers, credentials) = match &ready_file {
@@ -167,7 +169,7 @@ impl Cluster {
         Ok(all.map(server).collect())
     }
 
-    /// For each office, the indexes of its routers.
+    /// Returns the indices of each office's routers.
     pub(super) fn office_routers(&self, scenario: &Scenario) -> Result<Vec<Vec<u16>>> {
         let routers = &self.access.routers;
         let is_called = |router: &Router, name: &String| [&router.name, &router.site, &router.grpc].contains(&name);
@@ -182,7 +184,7 @@ impl Cluster {
                     names.join(", ")
                 );
             }
-            // Unless routers are named, people from outside use those of the DMZ, and all others the rest.
+            // Unless the office names its routers, external users use the DMZ routers and all other users use the rest.
             let is_outside = office.zone == Zone::Outside;
             let is_used = |router: &Router| match office.routers.is_empty() {
                 true => router.in_dmz.unwrap_or(false) == is_outside,
@@ -200,13 +202,13 @@ impl Cluster {
         Ok(all)
     }
 
-    /// Whether all sockets go to this machine's loopback interface.
+    /// Returns whether all sockets connect to this machine's loopback interface.
     pub(super) fn is_on_loopback(&self) -> bool {
         self.access.routers.iter().all(|router| router.ws.contains("://127."))
     }
 
-    /// Whether that is why a router has refused a trunk. It looks at the token's scopes first, and no token of another
-    /// cluster has the right one, so then the cluster's status has to tell.
+    /// Returns whether a router refused a trunk because its cluster is not for load tests. A router checks the token's
+    /// scopes first, and no token of such a cluster has the trunk scope, so `SCOPE_MISSING` requires a status query.
     async fn is_for_other_purpose(&self, router: usize, why: &Detail, scenario: &Scenario) -> bool {
         if why.reason != SCOPE_MISSING {
             return why.reason == NOT_FOR_LOAD_TESTS || why.code == UNIMPLEMENTED;
@@ -217,8 +219,8 @@ impl Cluster {
         status.await.is_ok_and(|status| !status.for_load_tests)
     }
 
-    /// Makes sure that every address belongs to a cluster for load tests, before anything is written. Trunks are asked
-    /// first, as they sign in nobody but their credential; a WebSocket takes one sign-in to tell.
+    /// Verifies that every address belongs to a load-test cluster, before anything is written. Trunks are checked
+    /// first, because they sign in only their own credential. Checking a WebSocket requires one sign-in.
     pub(super) async fn require_purpose(&self, scenario: &Scenario) -> Result<()> {
         let Access { routers, trunk_token, ca_pem, .. } = &self.access;
         let (issuer, has_sockets) = (self.access.issuer()?, scenario.sockets() > 0);
@@ -228,7 +230,8 @@ impl Cluster {
                 Err(ClientError::Refused(why)) if self.is_for_other_purpose(index, &why, scenario).await => {
                     return Err(refusal(&format!("the cluster at {grpc}")));
                 }
-                // Not as a cause, for which the program would advise flags that this command does not have.
+                // Format the error into the message. As a cause, it would make the CLI suggest flags that this command
+                // lacks.
                 Err(error @ (ClientError::Refused(_) | ClientError::Unauthenticated(_))) => {
                     bail!("cannot open a trunk to {grpc}: {error}; check --trunk-token (or HANSARD_TRUNK_TOKEN)")
                 }

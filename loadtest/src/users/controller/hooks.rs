@@ -1,4 +1,4 @@
-//! What is done to the cluster while a scenario plays, and the marks for it in the plots.
+//! Runs a scenario's hooks against the cluster, and marks them in the plots.
 
 use std::process::Stdio;
 
@@ -19,7 +19,7 @@ use crate::{
     },
 };
 
-/// Refuses hooks that name a process which is not there to be killed.
+/// Fails if a hook names a process that cannot be killed or restarted.
 pub(super) fn check(scenario: &Scenario, cluster: &Cluster, dev: Option<&Dev>) -> Result<()> {
     for name in scenario.hooks.iter().filter_map(Hook::process) {
         ensure!(
@@ -36,7 +36,7 @@ pub(super) fn check(scenario: &Scenario, cluster: &Cluster, dev: Option<&Dev>) -
     Ok(())
 }
 
-/// Runs each hook at its time, whether or not the one before has ended. One that fails fails the run.
+/// Runs each hook at its scheduled time, even if the previous hook is still running. A failed hook fails the run.
 pub(super) async fn play(scenario: &Scenario, start: Instant, cluster: &Cluster, dev: Option<&Dev>, monitor: &Monitor) {
     let wait_until = |moment: Moment| sleep_until(start + between(0, moment.within(scenario.duration)));
     let deadline = start + scenario.duration.duration() + scenario.pace.patience.duration();
@@ -60,7 +60,7 @@ async fn run(hook: &Hook, cluster: &Cluster, dev: Option<&Dev>, monitor: &Monito
         (Some(line), _) => {
             monitor.mark(MarkKind::Hook, line);
             let mut command = Command::new("sh");
-            // Standard output is for the results.
+            // Standard output is reserved for the results.
             command.args(["-c", line]).stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true);
             let status =
                 command.envs(cluster.ready_file.iter().map(|path| ("HANSARD_READY_FILE", path))).status().await?;
