@@ -1,4 +1,4 @@
-//! What is handed over to the other side: it has nothing of what is kept back, in whatever format, and says on what ground.
+//! Collection exports for an opposing party: no format contains masked content, and each mask states its ground.
 
 use std::fs;
 use std::io::Cursor;
@@ -19,7 +19,7 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
 }
 
-/// All that a folder's files say, also in the parts of mails that are encoded.
+/// Returns the paths and contents of all files under a folder, including decoded Base64 e-mail parts.
 fn all(folder: &Path) -> String {
     let mut text = String::new();
     for entry in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
@@ -36,10 +36,10 @@ fn all(folder: &Path) -> String {
     text
 }
 
-// Promise exports-are-whole: What is kept back of a collection is in no format of it, and each check says what is still
-// proved.
+// Promise exports-are-whole: Masked content appears in no format of a collection's export, and each verifier reports
+// what is still proved.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
+async fn masked_content_appears_in_no_export_format() {
     let cluster = shared();
     let [writer, auditor] = ["writer", "auditor"].map(|name| format!("{name}-{}", request_id()));
     let (fay, _) = (client(cluster, &writer).await, client(cluster, &auditor).await);
@@ -98,7 +98,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     ] {
         assert!(found.contains(mark), "{mark}: {found}");
     }
-    assert_eq!(export(&rows).status.code(), Some(3), "what was there before may have what is kept back");
+    assert_eq!(export(&rows).status.code(), Some(3), "an existing folder may hold unmasked content");
 
     let certificate = place.path().join("certificate.txt");
     let verify = || {
@@ -114,17 +114,17 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     for known in ["902(13)", env!("CARGO_PKG_VERSION"), "SHA256SUMS", "+", "masked", "Signature: ____"] {
         assert!(draft.contains(known), "{known}: {draft}");
     }
-    assert_eq!(verify().status.code(), Some(3), "somebody may have filled it in");
+    assert_eq!(verify().status.code(), Some(3), "an existing certificate is not overwritten");
     let read = reads(&folder);
     assert!(read.status.success() && said(&read).contains("4 of them have blackened passages"), "{}", said(&read));
     let original = said(&run(&["audit", "versions", &room, &first]));
-    assert!(original.contains(&secret), "the record keeps it: {original}");
+    assert!(original.contains(&secret), "the audit log keeps the original: {original}");
 }
 
-// Promise exports-are-whole: An archive that the web client gets holds what the command writes, in every format, with
-// the names that people had at the time.
+// Promise exports-are-whole: The archive that the web client downloads matches the CLI's export in every format, with
+// the names that users had at the time.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_routers_archive_holds_what_the_command_writes_with_the_names_of_then() {
+async fn router_archive_matches_the_cli_export() {
     let cluster = shared();
     let [writer, reader, auditor] = ["writer", "reader", "auditor"].map(|name| format!("{name}-{}", request_id()));
     let (fay, gus, _) =
@@ -165,7 +165,7 @@ async fn a_routers_archive_holds_what_the_command_writes_with_the_names_of_then(
         let url = format!("{site}/v1/collections/archive");
         Browser::new().ask(&["-H", &bearer, "-d", &body.to_string(), "-o", archive.to_str().unwrap(), &url])
     };
-    assert_eq!(ask(&reader, None).code, 404, "he has no such collection");
+    assert_eq!(ask(&reader, None).code, 404, "the reader has no such collection");
     assert_eq!(ask(&auditor, Some("room,seq")).code, 400);
     assert!(fs::read_to_string(&archive).unwrap().contains("row 1: the column `ground` is missing"));
     let answer = ask(&auditor, None);
@@ -175,7 +175,7 @@ async fn a_routers_archive_holds_what_the_command_writes_with_the_names_of_then(
     let verified = hansard().args(["audit", "verify"]).arg(&saved).output().unwrap();
     assert!(verified.status.success() && reads(&saved).status.success(), "{}", said(&verified));
 
-    // The record has grown between the two, so that their proofs differ.
+    // The audit log has grown between the two exports, so their proofs differ.
     let sums = |folder: &Path| {
         let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap();
         sums.lines().filter(|line| !line.contains("  proof/")).map(str::to_owned).collect::<Vec<_>>()

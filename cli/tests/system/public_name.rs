@@ -1,4 +1,4 @@
-//! Routers of several offices under one public name, between which DNS may switch a browser at any moment.
+//! The routers of several offices share one public host name, and DNS may switch a browser between them at any time.
 
 use std::time::{Duration, Instant};
 
@@ -12,9 +12,9 @@ use crate::{
     passkeys::Authenticator,
 };
 
-// Promise sign-in-is-safe: What a browser begins at one office's router it ends at another's.
+// Promise sign-in-is-safe: A flow that a browser starts at one office's router can finish at another's.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn sign_ins_cookies_passkeys_and_links_hold_at_every_office() {
+async fn sign_ins_cookies_passkeys_and_links_work_across_routers() {
     let (provider, port) = (Provider::start(), Port::reserve());
     let site = format!("http://localhost:{}", port.address().port());
     let sign_in = ["--issuer", &provider.issuer, "--jwks", "", "--oidc-client-id", Provider::CLIENT];
@@ -61,13 +61,13 @@ async fn sign_ins_cookies_passkeys_and_links_hold_at_every_office() {
     assert_eq!(guest.resolve(&site, there).ask(&accept).code, 204);
     guest.resolve(&site, here).token(&site).unwrap();
 
-    // At a router's own name nobody signs in, and the page learns where to go.
+    // Sign-in at a router's own host name is refused, and the page learns the public origin.
     assert_eq!(Browser::new().token(&there.url).unwrap_err().reason(), "FOREIGN_ORIGIN");
     assert_eq!(Browser::new().look(&format!("{}/v1/sign-in", there.url)).json()["origin"], site.as_str());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn clients_are_told_of_routers_by_site_and_of_their_own_site_first() {
+async fn welcome_lists_routers_with_own_site_first() {
     let cluster = shared();
     let [first, second] = [0, 1].map(|number| &cluster.ready.routers[number]);
     for (router, other) in [(first, second), (second, first)] {

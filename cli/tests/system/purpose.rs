@@ -1,4 +1,4 @@
-//! Clusters that are founded for load tests, and the others, which never become one.
+//! A cluster is bootstrapped either for load tests or for normal use, and this never changes.
 
 use hansard_proto::status::{from_tonic, reason_of};
 use hansard_proto::v1::{OpenTrunkRequest, trunk_service_client::TrunkServiceClient};
@@ -13,7 +13,7 @@ fn ready_file(cluster: &Cluster) -> Value {
     serde_json::from_slice(&std::fs::read(cluster.data().with_file_name("ready.json")).unwrap()).unwrap()
 }
 
-/// What the status tells somebody who is no operator.
+/// Returns whether the cluster status, as a non-operator sees it, marks a load-test cluster.
 fn is_for_load_tests(cluster: &Cluster) -> bool {
     let status: Value =
         serde_json::from_str(&cluster.run("bob", 0, &["cluster", "status", "--output", "json"])).unwrap();
@@ -22,7 +22,7 @@ fn is_for_load_tests(cluster: &Cluster) -> bool {
     said
 }
 
-/// The reason for which a trunk is refused to this token.
+/// Returns the reason why this token cannot open a trunk, or `None` if it can.
 async fn trunk_refusal(cluster: &Cluster, token: &str) -> Option<String> {
     let channel = Endpoint::from_shared(cluster.ready.routers[0].grpc.clone()).unwrap().connect().await.unwrap();
     let mut request = tonic::Request::new(tokio_stream::pending::<OpenTrunkRequest>());
@@ -32,7 +32,7 @@ async fn trunk_refusal(cluster: &Cluster, token: &str) -> Option<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn a_cluster_for_load_tests_says_so_for_good_and_operators_alone_give_trunks() {
+async fn load_test_flag_is_permanent_and_trunks_need_a_trunk_token() {
     let mut cluster = Cluster::start(&[&SMALL[..], &["--for-load-tests"]].concat());
     assert!(is_for_load_tests(&cluster));
 
@@ -58,7 +58,7 @@ async fn a_cluster_for_load_tests_says_so_for_good_and_operators_alone_give_trun
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-async fn another_cluster_never_becomes_one_for_load_tests() {
+async fn normal_cluster_cannot_become_a_load_test_cluster() {
     let mut cluster = Cluster::start(&SMALL);
     assert!(!is_for_load_tests(&cluster));
     let ready = ready_file(&cluster);

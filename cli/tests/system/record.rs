@@ -1,4 +1,4 @@
-//! The record as workers read it.
+//! Workers that read the audit log, mainly the export worker.
 
 use std::{
     path::{Path, PathBuf},
@@ -17,7 +17,7 @@ use crate::{
     talk::{Talk, client},
 };
 
-/// `hansard worker`, with the settings that a cluster of `hansard dev` has for it.
+/// Builds a `hansard worker` command with the worker settings of a `hansard dev` cluster.
 pub fn worker(cluster: &Cluster, args: &[&str]) -> Command {
     let mut command = hansard();
     command.arg("worker").args(args).arg("--config").arg(cluster.data().join("dev/worker.toml"));
@@ -28,7 +28,7 @@ pub fn export(cluster: &Cluster, folder: &Path, more: &[&str]) -> Output {
     worker(cluster, &["export"]).arg("--folder").arg(folder).args(more).output().unwrap()
 }
 
-/// A worker that goes on until this is dropped.
+/// A running worker, which is killed on drop.
 struct Following(Child);
 
 impl Drop for Following {
@@ -38,12 +38,12 @@ impl Drop for Following {
     }
 }
 
-/// The lines of an export's files, in their order.
+/// Returns the parsed lines of each of an export's files, sorted by file name.
 pub fn lines(folder: &Path) -> Vec<Vec<Value>> {
     let files = std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path());
     let mut files: Vec<PathBuf> = files.filter(|path| path.extension().is_some_and(|end| end == "jsonl")).collect();
     files.sort();
-    // The last line of a file that is being written may not be whole.
+    // The last line of a file that is still being written may be incomplete.
     let whole = |path: &PathBuf| {
         let text = std::fs::read_to_string(path).unwrap();
         text.lines().map_while(|line| serde_json::from_str(line).ok()).collect()
@@ -55,10 +55,10 @@ fn manifest(folder: &Path) -> Value {
     serde_json::from_slice(&std::fs::read(folder.join("manifest.json")).unwrap()).unwrap()
 }
 
-// Promise exports-are-whole: A worker gets every entry once, in order, from any replica, while leaders die and replicas
-// move.
+// Promise exports-are-whole: A worker receives every entry once, in order, from any replica, while leaders die and
+// replicas move.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_export_has_every_entry_once_while_a_leader_is_killed_and_a_replica_moves() {
+async fn export_has_every_entry_once_despite_leader_kill_and_move() {
     let cluster = Cluster::start(&["--nodes", "4", "--routers", "2", "--shards", "2"]);
     let folders = tempfile::tempdir().unwrap();
     let (live, once) = (folders.path().join("live"), folders.path().join("once"));
@@ -93,22 +93,22 @@ async fn an_export_has_every_entry_once_while_a_leader_is_killed_and_a_replica_m
     for shard in &all {
         assert!(shard.iter().zip(0..).all(|(line, index)| line["index"] == index), "each entry once, in its order");
     }
-    let said = all.iter().flatten().filter(|line| line["kind"] == "message").count();
-    assert!(said as u64 >= outcome.acked as u64, "{said} messages of {}", outcome.acked);
-    eventually("who follows has as much", || {
+    let messages = all.iter().flatten().filter(|line| line["kind"] == "message").count();
+    assert!(messages as u64 >= outcome.acked as u64, "{messages} messages of {}", outcome.acked);
+    eventually("the live export has caught up", || {
         let now = lines(&live);
         now.len() == all.len() && now.iter().zip(&all).all(|(live, once)| live.len() >= once.len())
     })
     .await;
-    assert!(following.0.try_wait().unwrap().is_none(), "it goes on");
+    assert!(following.0.try_wait().unwrap().is_none(), "the live export is still running");
     drop(following);
-    // What changes with time is what became of an entry; who said what, and its hash, do not.
-    let said = |lines: &[Value]| lines.iter().map(|line| line["leaf"].clone()).collect::<Vec<Value>>();
+    // An entry's state can change over time, but its author, content and leaf hash cannot.
+    let leaves = |lines: &[Value]| lines.iter().map(|line| line["leaf"].clone()).collect::<Vec<Value>>();
     for (live, once) in lines(&live).iter().zip(&all) {
-        assert_eq!(said(&live[..once.len()]), said(once));
+        assert_eq!(leaves(&live[..once.len()]), leaves(once));
     }
 
-    // A killed export goes on where it was, and says when it is whole.
+    // A killed export resumes from its cursor, and marks the manifest complete at the end.
     let ended = export(&cluster, &live, &["--name", "live"]);
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     assert_eq!(manifest(&live)["complete"], true);
@@ -116,7 +116,7 @@ async fn an_export_has_every_entry_once_while_a_leader_is_killed_and_a_replica_m
 
 // Promise exports-are-whole.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_export_of_a_room_is_whole_or_says_what_is_missing() {
+async fn room_export_is_complete_or_reports_the_missing_room() {
     let cluster = shared();
     let room = cluster.run("alice", 0, &["room", "create", "for export", "--output", "json"]);
     let room: Value = serde_json::from_str(room.lines().next().unwrap()).unwrap();
@@ -144,7 +144,7 @@ async fn an_export_of_a_room_is_whole_or_says_what_is_missing() {
     assert_eq!(other.status.code(), Some(3), "the folder holds another export");
 }
 
-/// The record, as who has this certificate is shown it.
+/// Returns an audit log client that authenticates with the named certificate.
 fn record_for(cluster: &Cluster, certificate: &str) -> Record {
     let dev = cluster.data().join("dev");
     let file = |end: &str| dev.join(format!("{certificate}.{end}"));
@@ -159,7 +159,7 @@ fn record_for(cluster: &Cluster, certificate: &str) -> Record {
 
 // Promise exports-are-whole.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_second_worker_of_one_name_ends_and_says_why() {
+async fn second_worker_with_the_same_name_exits_with_an_error() {
     let (cluster, name) = (shared(), request_id());
     let (record, folder) = (record_for(cluster, "worker"), tempfile::tempdir().unwrap());
     let at_work = async |index| record.move_cursor(&name, ShardId::META, index).await.unwrap();
@@ -183,7 +183,7 @@ async fn a_second_worker_of_one_name_ends_and_says_why() {
 
 // Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_record_is_for_holders_of_a_workers_certificate_alone() {
+async fn reading_the_audit_log_requires_a_worker_certificate() {
     let cluster = shared();
     assert_eq!(record_for(cluster, "worker").shards().await.unwrap().len(), 13);
     for name in ["node1", "router1"] {

@@ -1,7 +1,7 @@
-//! Releases run side by side: a cluster of an earlier release becomes one of this release and goes back, process by
-//! process, while people talk; and only once the feature level has risen is there no way back.
+//! Rolling upgrades: under load, a cluster of an earlier release is upgraded and rolled back one process at a time.
+//! Rollback is possible until the feature level rises.
 //!
-//! The earlier release's program is named by `RELEASED_HANSARD`; `make upgrade` runs this.
+//! `RELEASED_HANSARD` is the path of the earlier release's binary. `make upgrade` runs these tests.
 
 use std::{
     path::{Path, PathBuf},
@@ -19,19 +19,19 @@ fn this() -> PathBuf {
     env!("CARGO_BIN_EXE_hansard").into()
 }
 
-/// A cluster whose processes are exchanged one by one. `hansard dev`, of the earlier release, leaves those down that
-/// have ended.
+/// A cluster whose processes are replaced one by one. The earlier release's `hansard dev` does not restart processes
+/// that have exited.
 struct Mixed {
     cluster: Cluster,
-    /// By name; those that are not here are still the first ones.
+    /// The replacement processes, by name. All other processes are still the original ones.
     exchanged: Vec<(String, Child)>,
 }
 
 impl Mixed {
-    /// Ends a process in order and starts a program in its place.
+    /// Stops a process gracefully, starts `program` in its place, and waits until all nodes are ready.
     async fn exchange(&mut self, name: &str, program: &Path) {
         self.end(name).await;
-        let child = self.command(name, program).spawn().expect("it starts");
+        let child = self.command(name, program).spawn().expect("the process starts");
         self.exchanged.push((name.to_owned(), child));
         for node in &self.cluster.ready.nodes {
             eventually("the node is ready", || ready(&node.metrics)).await;
@@ -42,7 +42,7 @@ impl Mixed {
         if let Some(at) = self.exchanged.iter().position(|(exchanged, _)| exchanged == name) {
             let (_, mut child) = self.exchanged.swap_remove(at);
             self.cluster.signal(child.id(), "TERM");
-            eventually("the process has ended", || child.try_wait().expect("a child").is_some()).await;
+            eventually("the process has exited", || child.try_wait().expect("a child").is_some()).await;
             return;
         }
         let (role, number) = name.split_at(name.len() - 1);
@@ -50,7 +50,7 @@ impl Mixed {
         let ready = &self.cluster.ready;
         let pid = if role == "node" { ready.nodes[at].pid } else { ready.routers[at].pid };
         self.cluster.signal(pid, "TERM");
-        eventually("the process has ended", || !Path::new(&format!("/proc/{pid}")).exists()).await;
+        eventually("the process has exited", || !Path::new(&format!("/proc/{pid}")).exists()).await;
     }
 
     fn command(&self, name: &str, program: &Path) -> Command {
@@ -76,17 +76,17 @@ impl Mixed {
 impl Drop for Mixed {
     fn drop(&mut self) {
         for (_, child) in &mut self.exchanged {
-            // It may have ended by itself.
+            // The process may already have exited.
             let _ = child.kill();
             let _ = child.wait();
         }
     }
 }
 
-// Promise rolling-upgrades: Releases run side by side: nodes are upgraded one by one, and back, while people talk, and
-// no outcome is lost.
+// Promise rolling-upgrades: Releases run side by side: nodes are upgraded and rolled back one by one under load, and no
+// outcome is lost.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_back_until_its_level_rises() {
+async fn rolling_upgrade_can_be_rolled_back_until_the_level_rises() {
     let Some(released) = std::env::var_os("RELEASED_HANSARD").map(PathBuf::from) else {
         println!("SKIPPED: RELEASED_HANSARD is not set; see `make upgrade`");
         return;
@@ -102,7 +102,7 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_
     }
     let operator = client(&mixed.cluster, "alice").await;
     let level = mixed.status().await.level;
-    // The node of the earlier release may lead meta. It knows of no higher level, and may find nothing to do.
+    // The old node may be the leader of `meta`. It knows no higher level, so the call may succeed without effect.
     if let Err(refused) = operator.upgrade_cluster().await {
         assert_eq!(refused.reason(), Some("UPGRADE_WAITS"), "{refused}");
     }
@@ -135,15 +135,15 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_
     talk.goes_on(20).await;
 
     mixed.end("node2").await;
-    let mut child = mixed.command("node2", &released).stderr(Stdio::piped()).spawn().expect("it starts");
-    // Its end would end the process before it can say why it does not go on.
+    let mut child = mixed.command("node2", &released).stderr(Stdio::piped()).spawn().expect("the process starts");
+    // Keep stdin open, because closing it would stop the process before it reports why it cannot start.
     let parent = child.stdin.take();
-    let output = child.wait_with_output().expect("it ends");
+    let output = child.wait_with_output().expect("the process exits");
     drop(parent);
     let said = String::from_utf8_lossy(&output.stderr);
     let advice = if level == 1 { "start the newer program" } else { "or later; nothing was changed" };
     assert!(!output.status.success() && said.contains(advice), "{}: {said}", output.status);
-    let child = mixed.command("node2", &this).spawn().expect("it starts");
+    let child = mixed.command("node2", &this).spawn().expect("the process starts");
     mixed.exchanged.push(("node2".to_owned(), child));
     talk.goes_on(20).await;
     assert!(talk.finish().await.acked > 200);

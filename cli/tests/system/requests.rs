@@ -1,5 +1,5 @@
-//! One identity for every mutating call: the same id again gives the same answer and no second effect, through any router;
-//! with other content it is refused.
+//! Request ids make every mutating call idempotent. Through any router, a retry gets the same response and has no
+//! second effect. Reusing an id with different content is refused.
 
 use hansard_proto::v1::{
     CreateRoomRequest, CreateRoomResponse, EditMessageRequest, EditMessageResponse, InviteMemberRequest,
@@ -16,21 +16,21 @@ use crate::{
 };
 
 both! {
-    // Promise retries-are-safe: A send that is repeated with its request id has the same answer and no second effect,
-    // through any router.
+    // Promise retries-are-safe: A send that is retried with its request id gets the same response and has no second
+    // effect, through any router.
     a_send_repeated_through_any_router_is_one_message,
     // Promise retries-are-safe.
-    every_room_call_repeated_has_one_effect,
+    every_retried_room_call_takes_effect_once,
     // Promise retries-are-safe.
     a_request_id_with_other_content_is_refused,
-    // Promise retries-are-safe: Creating a room, or opening a direct one, again with the same request id gives the same
-    // answer and no second room.
-    a_repeated_creation_is_one_room,
+    // Promise retries-are-safe: Retrying the creation of a room or DM with the same request id gets the same response,
+    // and creates no second room.
+    retried_room_creation_creates_one_room,
     // Promise retries-are-safe.
-    an_id_of_the_persons_own_scope_serves_one_intent,
+    user_scoped_request_id_cannot_be_reused_for_another_request,
 }
 
-/// Makes the call twice through one router and once through another, and checks that the answers are equal.
+/// Makes the call twice through one router and once through another, and asserts that the responses are equal.
 async fn thrice<Q, A>(here: &mut Person, there: &mut Person, method: &str, request: &Q) -> A
 where
     Q: Message + Name,
@@ -57,7 +57,7 @@ async fn a_send_repeated_through_any_router_is_one_message(over: Over) {
     assert_eq!(here.say(&room, "next").await.seq, 3, "a repeat takes no seq");
 }
 
-async fn every_room_call_repeated_has_one_effect(over: Over) {
+async fn every_retried_room_call_takes_effect_once(over: Over) {
     let cluster = shared();
     let mut here = Person::connect(cluster, over, 0, "alice").await;
     let mut there = Person::connect(cluster, over, 1, "alice").await;
@@ -123,7 +123,7 @@ async fn a_request_id_with_other_content_is_refused(over: Over) {
     assert_eq!(reason(&refused.unwrap_err()), "REQUEST_REUSED");
 }
 
-async fn a_repeated_creation_is_one_room(over: Over) {
+async fn retried_room_creation_creates_one_room(over: Over) {
     let cluster = shared();
     let mut here = Person::connect(cluster, over, 0, "alice").await;
     let mut there = Person::connect(cluster, over, 1, "alice").await;
@@ -139,7 +139,7 @@ async fn a_repeated_creation_is_one_room(over: Over) {
     assert_eq!(reason(&refused.unwrap_err()), "REQUEST_REUSED");
 }
 
-async fn an_id_of_the_persons_own_scope_serves_one_intent(over: Over) {
+async fn user_scoped_request_id_cannot_be_reused_for_another_request(over: Over) {
     let cluster = shared();
     let mut here = Person::connect(cluster, over, 0, "alice").await;
     let mut there = Person::connect(cluster, over, 1, "alice").await;

@@ -1,4 +1,4 @@
-//! How long what somebody wrote is kept when they leave, and when the clock leaps.
+//! Retention when a user is deprovisioned, and when the clock jumps.
 
 use std::time::Duration;
 
@@ -13,9 +13,10 @@ use crate::{
     talk::client,
 };
 
-// Promise holds-keep: What leavers wrote is kept by the longest rule.
+// Promise holds-keep: A deprovisioned user's messages are kept for the longest retention period that applied to the
+// user.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_leavers_wrote_is_kept_though_the_directory_takes_them_out_of_their_groups() {
+async fn group_retention_still_applies_to_deprovisioned_users() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     staff(&cluster, &[("Traders", &["gus"]), ("Clerks", &["fay"])]);
     let (gus, fay) = (client(&cluster, "gus").await, client(&cluster, "fay").await);
@@ -51,10 +52,10 @@ async fn what_leavers_wrote_is_kept_though_the_directory_takes_them_out_of_their
     assert!(page.events.iter().any(|event| event.text == "sold"), "{page:?}");
 }
 
-// Promise holds-keep: Nothing expires by the clock of one node, nor by a clock that has leapt before the cluster
-// believes it.
+// Promise holds-keep: Nothing expires because of one node's clock, or because of a clock jump that the cluster does not
+// trust yet.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lone_node_whose_clock_has_leapt_erases_what_was_due_before_and_the_rest_once_two_people_say_so() {
+async fn clock_jump_expires_nothing_until_operators_trust_it() {
     let args = ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"];
     let mut cluster = Cluster::start_by(eight_days_ago(), &args);
     let [due, _] = ["due", "kept"].map(|room| {
@@ -65,13 +66,13 @@ async fn a_lone_node_whose_clock_has_leapt_erases_what_was_due_before_and_the_re
     cluster.restart();
     let is_doubted = || cluster.run("alice", 0, &["cluster", "status"]).contains("CLOCKS NOT TRUSTED");
     let has_it = |room| cluster.run("alice", 0, &["history", room]).contains("said before");
-    eventually("the status tells of the leap", is_doubted).await;
+    eventually("the status reports the clock jump", is_doubted).await;
     cluster.run("alice", 0, &["send", "kept", "its date proves nothing"]);
     by_two(&cluster, &["audit", "retention", "set", "2d"]);
     by_two(&cluster, &["audit", "retention", "set", "1s", "--room", due.trim()]);
-    eventually("what is due by the time of before is gone", || !has_it("due")).await;
+    eventually("messages due by the trusted time expire", || !has_it("due")).await;
     assert!(has_it("kept") && is_doubted());
 
     by_two(&cluster, &["operator", "believe-clocks"]);
-    eventually("what is due by the clock is gone", || !has_it("kept") && !is_doubted()).await;
+    eventually("messages due by the new time expire", || !has_it("kept") && !is_doubted()).await;
 }

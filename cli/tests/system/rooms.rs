@@ -15,7 +15,7 @@ use crate::{
     harness::{Item, Over, PATIENCE, Person, reason, request_id, shared},
 };
 
-/// How often a client says that somebody types.
+/// How often a client sends a typing notification.
 const TYPING_INTERVAL: std::time::Duration = std::time::Duration::from_millis(200);
 
 both! {
@@ -23,33 +23,33 @@ both! {
     seqs_start_at_one_and_every_visible_change_takes_the_next,
     // Promise one-order.
     // Promise time-goes-forward: Time never runs backwards in a shard.
-    everybody_sees_one_order,
+    all_members_see_the_same_order,
     // Promise members-only.
     a_private_room_is_invisible_to_others,
     // Promise members-only.
-    a_direct_room_is_one_for_the_pair_and_for_nobody_else,
-    // Promise members-only: A removed person gets nothing above the removal, on any path, and is told nothing of how
-    // the room goes on.
-    a_removed_person_gets_nothing_above_the_removal,
-    // Promise delivered-once: What is not shown is an explicit gap with its reason.
+    dm_is_unique_per_pair_and_hidden_from_others,
+    // Promise members-only: A removed user receives nothing after the removal, on any path, and learns nothing about
+    // the room's later activity.
+    removed_member_receives_nothing_after_the_removal,
+    // Promise delivered-once: Seqs that are not shown are reported as an explicit gap with a reason.
     seqs_before_membership_are_an_explicit_gap,
-    // Promise roles-are-enforced: Roles bound what members do; what may have changed meanwhile is checked again when
-    // the command is applied.
-    roles_bound_what_members_do,
+    // Promise roles-are-enforced: Roles limit what members can do. Conditions that may have changed meanwhile are
+    // checked again when the command is applied.
+    roles_limit_what_members_can_do,
     // Promise delivered-once.
     history_pages_both_ways_without_a_hole,
-    // Promise members-only: Edits and redactions are new entries; a redacted text is shown to nobody.
-    a_redacted_text_is_shown_to_nobody,
+    // Promise members-only: Edits and deletions are new entries, and a deleted text is not shown to any member.
+    deleted_text_is_hidden_in_history_and_replay,
     // Promise counts-are-right.
     unread_counts_follow_the_read_mark,
     // Promise counts-are-right.
-    a_read_mark_reaches_the_persons_sessions_at_all_routers,
-    who_is_put_into_a_room_hears_of_it_at_any_router,
-    // Promise presence-is-current: Typing and presence reach those who share a room.
+    read_mark_reaches_the_users_sessions_at_all_routers,
+    invited_user_is_notified_at_another_router,
+    // Promise presence-is-current: Typing and presence reach the users who share a room.
     typing_and_presence_reach_the_others,
 }
 
-/// Removes a member and gives the removal's seq.
+/// Removes a member, and returns the seq of the removal.
 async fn remove(owner: &mut Person, room: &str, person: &str) -> u64 {
     let request = RemoveMemberRequest {
         request_id: request_id(),
@@ -61,7 +61,7 @@ async fn remove(owner: &mut Person, room: &str, person: &str) -> u64 {
     response.commit.unwrap().seq
 }
 
-/// A page of history.
+/// Reads a page of history. The error is the refusal's reason.
 async fn page(who: &mut Person, room: &str, after: u64, before: u64, size: i32) -> Result<ListHistoryResponse, String> {
     let request = ListHistoryRequest {
         room: room.to_owned(),
@@ -122,7 +122,7 @@ async fn seqs_start_at_one_and_every_visible_change_takes_the_next(over: Over) {
     assert_eq!(kinds, expected);
 }
 
-async fn everybody_sees_one_order(over: Over) {
+async fn all_members_see_the_same_order(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let mut bob = Person::connect(cluster, over, 1, "bob").await;
@@ -155,7 +155,7 @@ async fn a_private_room_is_invisible_to_others(over: Over) {
     let got: Result<GetRoomResponse, _> = eve.call("RoomService/GetRoom", &GetRoomRequest { room: room.clone() }).await;
     let unknown: Result<GetRoomResponse, _> =
         eve.call("RoomService/GetRoom", &GetRoomRequest { room: nowhere.to_owned() }).await;
-    assert_eq!(reason(&got.unwrap_err()), reason(&unknown.unwrap_err()), "a private room is as good as none");
+    assert_eq!(reason(&got.unwrap_err()), reason(&unknown.unwrap_err()), "a private room looks like a missing room");
     assert_eq!(page(&mut eve, &room, 0, 0, 10).await.unwrap_err(), "ROOM_UNKNOWN");
     eve.follow(&room, 0).await;
     assert_eq!(reason(&eve.unfollowed(&room).await.expect("a status")), "ROOM_UNKNOWN");
@@ -168,7 +168,7 @@ async fn a_private_room_is_invisible_to_others(over: Over) {
     assert!(eve.heard(&room).await.is_empty());
 }
 
-/// All rooms that a person can list.
+/// Returns the ids of all rooms that a user can list.
 async fn listed(who: &mut Person, filter: RoomFilter) -> Vec<String> {
     let mut rooms = Vec::new();
     let mut page_token = String::new();
@@ -183,7 +183,7 @@ async fn listed(who: &mut Person, filter: RoomFilter) -> Vec<String> {
     }
 }
 
-async fn a_direct_room_is_one_for_the_pair_and_for_nobody_else(over: Over) {
+async fn dm_is_unique_per_pair_and_hidden_from_others(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let mut dora = Person::connect(cluster, over, 1, &format!("dora-{}", request_id())).await;
@@ -204,7 +204,7 @@ async fn a_direct_room_is_one_for_the_pair_and_for_nobody_else(over: Over) {
     assert_eq!(page(&mut eve, &one.id, 0, 0, 10).await.unwrap_err(), "ROOM_UNKNOWN");
 }
 
-async fn a_removed_person_gets_nothing_above_the_removal(over: Over) {
+async fn removed_member_receives_nothing_after_the_removal(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let mut bob = Person::connect(cluster, over, 1, "bob").await;
@@ -258,7 +258,7 @@ async fn seqs_before_membership_are_an_explicit_gap(over: Over) {
     assert_eq!(bob.events(&room, since, since + 1).await[1].text, "after");
 }
 
-async fn roles_bound_what_members_do(over: Over) {
+async fn roles_limit_what_members_can_do(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let mut bob = Person::connect(cluster, over, 1, "bob").await;
@@ -305,7 +305,7 @@ async fn history_pages_both_ways_without_a_hole(over: Over) {
     assert_eq!(newest.events.iter().map(|event| event.seq).collect::<Vec<_>>(), [23, 24, 25]);
 }
 
-async fn a_redacted_text_is_shown_to_nobody(over: Over) {
+async fn deleted_text_is_hidden_in_history_and_replay(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let room = alice.create_room("redaction", Visibility::Public).await.id;
@@ -354,7 +354,7 @@ async fn unread_counts_follow_the_read_mark(over: Over) {
     assert_eq!((unread.unread[0].messages, unread.unread[0].read_seq), (3, 4));
 }
 
-async fn a_read_mark_reaches_the_persons_sessions_at_all_routers(over: Over) {
+async fn read_mark_reaches_the_users_sessions_at_all_routers(over: Over) {
     let cluster = shared();
     let name = format!("carol-{}", request_id());
     let mut desk = Person::connect(cluster, over, 0, &name).await;
@@ -364,9 +364,9 @@ async fn a_read_mark_reaches_the_persons_sessions_at_all_routers(over: Over) {
     let last = desk.say(&room, "seen").await.seq;
     let deadline = tokio::time::Instant::now() + PATIENCE;
     let mark = |frame: Down| if let Down::ReadMark(mark) = frame { Some((mark.room, mark.seq)) } else { None };
-    // It may be dropped, as all soft state: the mark is set until it is heard.
+    // The notification is soft state and may be dropped, so set the mark repeatedly until it arrives.
     loop {
-        assert!(tokio::time::Instant::now() < deadline, "a read mark is heard within a minute");
+        assert!(tokio::time::Instant::now() < deadline, "a read mark arrives within a minute");
         let id = request_id();
         let set = SetReadMark { request_id: id.clone(), room: room.clone(), seq: last };
         desk.conn.send(Up::ReadMark(set)).await;
@@ -380,15 +380,15 @@ async fn a_read_mark_reaches_the_persons_sessions_at_all_routers(over: Over) {
     assert_eq!(told, (room, last));
 }
 
-async fn who_is_put_into_a_room_hears_of_it_at_any_router(over: Over) {
+async fn invited_user_is_notified_at_another_router(over: Over) {
     let cluster = shared();
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let mut bob = Person::connect(cluster, over, 1, &format!("bob-{}", request_id())).await;
     let deadline = tokio::time::Instant::now() + PATIENCE;
-    // It may be dropped, as all soft state: rooms are made until he hears of one, maybe late.
+    // The notification is soft state and may be dropped or late, so create rooms until Bob is notified of any of them.
     let mut made = Vec::new();
     loop {
-        assert!(tokio::time::Instant::now() < deadline, "a new room is heard of within a minute");
+        assert!(tokio::time::Instant::now() < deadline, "a new room is announced within a minute");
         let room = alice.create_room("new to him", Visibility::Private).await.id;
         alice.invite(&room, &bob.id, Role::Member).await;
         made.push(room);
@@ -411,7 +411,7 @@ async fn typing_and_presence_reach_the_others(over: Over) {
     bob.events(&room, 1, 2).await;
     let answer_at = Some(prost_types::Timestamp { seconds: 1_900_000_000, nanos: 0 });
     let busy = SetPresence { availability: Availability::Busy.into(), answer_at };
-    // Presence is kept and told once. Typing is not: it is said again until it is heard, as clients do.
+    // Presence is stored and sent once. Typing is not stored, so repeat it until it arrives, as clients do.
     bob.conn.send(Up::Presence(busy)).await;
     let presence = |frame: &Down| match frame {
         Down::Presence(presence) if presence.person == bob.id => Some(presence.clone()),
@@ -422,7 +422,7 @@ async fn typing_and_presence_reach_the_others(over: Over) {
     let typed = |frame: &Down| matches!(frame, Down::Typing(typing) if typing.person == bob.id);
     let deadline = tokio::time::Instant::now() + PATIENCE;
     while !alice.conn.poll(TYPING_INTERVAL).await.is_some_and(|frame| typed(&frame)) {
-        assert!(tokio::time::Instant::now() < deadline, "typing is heard within a minute");
+        assert!(tokio::time::Instant::now() < deadline, "typing arrives within a minute");
         bob.conn.send(Up::Typing(SetTyping { room: room.clone() })).await;
     }
 }

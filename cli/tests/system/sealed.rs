@@ -1,4 +1,4 @@
-//! A cluster that seals what it stores.
+//! Encryption at rest.
 
 use std::path::{Path, PathBuf};
 
@@ -11,7 +11,7 @@ use crate::{
     talk::client,
 };
 
-/// The files below a folder that hold a text.
+/// Returns the files under a folder that contain `text`.
 fn files_with(folder: &Path, text: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(folder).unwrap() {
@@ -25,14 +25,14 @@ fn files_with(folder: &Path, text: &str) -> Vec<PathBuf> {
     found
 }
 
-// Promise secrets-stay-secret: No file of a sealed cluster holds a text, and its key can be changed, kept in escrow and
-// restored.
+// Promise secrets-stay-secret: No file of an encrypted cluster contains a message text, and its key can be rotated,
+// escrowed and restored.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_file_of_a_sealed_cluster_holds_a_text_and_its_key_can_be_changed_and_kept() {
+async fn encrypted_cluster_stores_no_plaintext_and_its_key_rotates() {
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "2", "--sealed"]);
     let alice = client(&cluster, "alice").await;
     let room = alice.create_room("plan of the heist", "", Visibility::Private).await.expect("a room").id;
-    alice.send(&room, "the vault opens at noon").await.expect("it is said");
+    alice.send(&room, "the vault opens at noon").await.expect("sent");
     let key = cluster.data().join("dev/cluster.key");
     let said = |command: &[&str]| {
         let output = hansard().arg("key").args(command).output().unwrap();
@@ -49,7 +49,7 @@ async fn no_file_of_a_sealed_cluster_holds_a_text_and_its_key_can_be_changed_and
     std::fs::copy(&key, &old_key).unwrap();
     said(&["rotate", file]);
     said(&[&["escrow", file, copy.to_str().unwrap()], &with_phrase[..]].concat());
-    // The processes end, and what they had in memory is on the disk.
+    // The restart flushes everything in memory to disk.
     cluster.restart();
     for node in &cluster.ready.nodes {
         for text in ["the vault opens", "plan of the heist"] {
@@ -59,7 +59,7 @@ async fn no_file_of_a_sealed_cluster_holds_a_text_and_its_key_can_be_changed_and
     }
     let page = cluster.run("alice", 0, &["history", &room]);
     assert!(page.contains("the vault opens at noon"), "{page}");
-    // Without its key a node says what it lacks.
+    // Without its key, a node reports which key it needs.
     cluster.stop();
     std::fs::remove_file(&key).unwrap();
     let node = &cluster.ready.nodes[0];

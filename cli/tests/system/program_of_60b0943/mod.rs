@@ -1,5 +1,5 @@
-//! A program as somebody wrote it against the SDK of 60b0943. It is never edited: what it does not compile with, or what it sees otherwise, breaks
-//! other people's programs.
+//! A program written against the SDK of release 60b0943. Never change its calls: any SDK change that breaks its
+//! compilation or its results also breaks users' programs.
 
 mod requests;
 
@@ -30,7 +30,7 @@ fn config(token: String, router: &str) -> Config {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_program_of_then_talks() -> Result<(), ClientError> {
+async fn program_for_old_sdk_still_works() -> Result<(), ClientError> {
     let cluster = shared();
     let router = &cluster.ready.routers[0].grpc;
     let alice = Client::connect(config(cluster.token("alice"), router)).await?;

@@ -1,5 +1,5 @@
-//! All requests that a program could build with the SDK of 60b0943, with all their fields. This file is never edited: a request that has got a field since
-//! stands in `client/src/v1.rs` as it was.
+//! Builds every request of the SDK of release 60b0943, with all its fields. Never change these expressions. If a
+//! request has gained a field since, `client/src/v1.rs` keeps its original form.
 
 use hansard_client::v1;
 
@@ -9,7 +9,7 @@ fn d<T: Default>() -> T {
 
 #[rustfmt::skip]
 #[test]
-fn requests_are_built_as_ever() {
+fn old_request_literals_still_compile() {
     let _ = v1::Absence { availability: d(), until: d(), note: d(), answer: d(), from: d() };
     let _ = v1::AcceptNoticeRequest { request_id: d(), version: d() };
     let _ = v1::AllowContactRequest { request_id: d(), person: d(), other: d(), until: d(), ask: d() };
