@@ -271,8 +271,8 @@ impl Scim<'_> {
 
     pub(super) async fn keep(&self, person: PersonId, said: &Map<String, Value>) -> Result<(), Refused> {
         let text = if said.is_empty() { String::new() } else { Value::from(said.clone()).to_string() };
-        let keep = AccountAction::KeepNotes { person, kind: NotesKind::Directory, revision: 0, text };
-        Ok(self.change(self.draw(), &keep).await.map(drop)?)
+        let action = AccountAction::KeepNotes { person, kind: NotesKind::Directory, revision: 0, text };
+        Ok(self.change(self.draw(), &action).await.map(drop)?)
     }
 }
 

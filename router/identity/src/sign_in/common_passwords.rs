@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 /// breached passwords, plus days, months and seasons.
 static COMMON: LazyLock<HashSet<&str>> =
     LazyLock::new(|| include_str!("common_passwords.txt").split_ascii_whitespace().collect());
-/// Digits and symbols that commonly replace a letter.
+/// Digits and symbols that commonly stand in for letters.
 const SIGNS: [(char, char); 9] =
     [('0', 'o'), ('1', 'i'), ('3', 'e'), ('4', 'a'), ('5', 's'), ('7', 't'), ('@', 'a'), ('$', 's'), ('!', 'i')];
 /// Up to this many digits and symbols around a common word do not make it safe: enough for a year and punctuation.

@@ -30,7 +30,8 @@ pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request
         // Browsers do not support passkeys for IP addresses.
         "passkey": config.has_passwords() && site.has_name(),
         "ldap": sign_in.ldap.is_some(),
-        // The page compares this with its own origin. The router cannot, since a proxy may have changed `Host`.
+        // The page redirects to this origin if it is at another. Only the page can tell, since a proxy may have changed
+        // `Host`.
         "origin": config.public_url.as_ref().map(|_| site.origin()),
     });
     Ok(response::json(StatusCode::OK, offered.to_string()))

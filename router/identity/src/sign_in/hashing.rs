@@ -59,11 +59,11 @@ impl Passwords {
 
     /// Verifies a password against the stored hash. Takes equally long if there is none.
     pub(crate) async fn fits(&self, password: String, kept: Option<String>) -> Result<bool, Status> {
-        let fits = self.run(move || {
+        let verified = self.run(move || {
             let hash = PasswordHash::new(kept.as_deref().unwrap_or(NOBODYS)).ok()?;
             Some(hasher().verify_password(password.as_bytes(), &hash).is_ok() && kept.is_some())
         });
-        fits.await?.ok_or_else(broken)
+        verified.await?.ok_or_else(broken)
     }
 
     async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Status> {

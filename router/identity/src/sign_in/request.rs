@@ -84,7 +84,7 @@ impl SignIn {
 
     /// Waits for one of the address's slots for unauthenticated requests.
     pub(super) async fn place(&self, peer: &PeerInfo) -> Result<Share, Status> {
-        let place = self.guests.wait(peer.host(), Instant::now() + UNARY_TIMEOUT).await;
-        place.ok_or_else(|| refuse::overloaded("unauthenticated requests from this address", GUESTS))
+        let permit = self.guests.wait(peer.host(), Instant::now() + UNARY_TIMEOUT).await;
+        permit.ok_or_else(|| refuse::overloaded("unauthenticated requests from this address", GUESTS))
     }
 }
