@@ -139,7 +139,7 @@ mod tests {
     }
 
     // Promise files-stay-whole.
-    /// The seeded bug `note-deletes-file` makes this test fail; see docs/contribute/testing.md.
+    /// The seeded bug `note-deletes-file` makes this test fail; see docs/contribute/simulation.md.
     #[tokio::test]
     async fn sweep_keeps_sent_files_despite_stale_store_markers() {
         let folder = tempfile::tempdir().unwrap();
