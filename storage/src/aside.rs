@@ -9,14 +9,15 @@ use crate::error::OpenError;
 use crate::identity::{self, Identity};
 use crate::{lives, seal, seeds};
 
-/// All that a node has in its directory, but for what holds nothing of it. Whose it is goes last: until then it can be gone on with.
+/// The files and directories that hold a node's data. `IDENTITY` is moved last, so that an interrupted move can be
+/// retried.
 const FILES: [&str; 6] = ["log", "state", seal::FILE, lives::FILE, seeds::FILE, identity::FILE];
 
-/// Puts what is in `dir` into a directory beside it, if it is that of `node`, so that the next start is that of a new node. Where it is
-/// then; none if the directory is another node's, or empty.
+/// Moves the data of `node` into a subdirectory of `dir`, so that the next start creates a new node. Returns that
+/// subdirectory, or `None` if `dir` is empty or belongs to another node.
 ///
 /// # Errors
-/// The directory is in use, or the file system failed: try again.
+/// Fails if the directory is in use or the file system fails. The call can be retried.
 pub fn set_aside(dir: &Path, node: u64) -> Result<Option<PathBuf>, OpenError> {
     let disk = RealDisk::new(dir);
     if Identity::read(&disk)?.is_none_or(|identity| identity.node != node) {
@@ -29,7 +30,7 @@ pub fn set_aside(dir: &Path, node: u64) -> Result<Option<PathBuf>, OpenError> {
         create_private_dir(&aside)?;
         for name in FILES {
             match fs::rename(dir.join(name), aside.join(name)) {
-                // An attempt before this one put it there, or there was none.
+                // An earlier attempt already moved the file, or it never existed.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 moved => moved?,
             }
@@ -42,18 +43,19 @@ pub fn set_aside(dir: &Path, node: u64) -> Result<Option<PathBuf>, OpenError> {
     Ok(Some(aside))
 }
 
-/// Gives `dir`, which has no node's data, what was made in a directory below it. Whose it is comes last: a directory that has less is
-/// refused, and can be emptied and made anew. `made` goes.
+/// Moves the data prepared in the subdirectory `staging` into `dir`, which must hold no node's data, and deletes
+/// `staging`. `IDENTITY` is moved last, so a partly filled directory is refused at start, and can be emptied and
+/// rebuilt.
 ///
 /// # Errors
-/// `dir` is in use, or the file system failed.
+/// Fails if `dir` is in use or the file system fails.
 pub fn put_in_place(made: &Path, dir: &Path) -> Result<(), OpenError> {
     let lock = RealDisk::new(dir).lock("LOCK").map_err(OpenError::io("locking the data directory"))?;
     let _lock = lock.ok_or_else(|| OpenError::Locked(dir.to_owned()))?;
     let put = || -> io::Result<()> {
         for name in FILES {
             match fs::rename(made.join(name), dir.join(name)) {
-                // What else there is a node writes when it has something to say.
+                // The other files are optional: a node creates them when it needs them.
                 Err(error)
                     if error.kind() == io::ErrorKind::NotFound && !["log", "state", identity::FILE].contains(&name) => {
                 }
@@ -72,7 +74,7 @@ mod tests {
 
     // Promise stale-nodes-stay-out.
     #[test]
-    fn only_the_named_nodes_files_go_aside_and_all_of_them_are_kept() {
+    fn set_aside_preserves_files_of_matching_node_only() {
         let dir = tempfile::tempdir().unwrap();
         let disk = RealDisk::new(dir.path());
         Identity::new([1; 16], 7).write(&disk).unwrap();
@@ -82,9 +84,9 @@ mod tests {
         let held = disk.lock("LOCK").unwrap();
         assert!(matches!(set_aside(dir.path(), 7), Err(OpenError::Locked(_))));
         drop(held);
-        let aside = set_aside(dir.path(), 7).unwrap().expect("it is that node's");
+        let aside = set_aside(dir.path(), 7).unwrap().expect("the directory belongs to node 7");
         assert_eq!(fs::read_to_string(aside.join("log/entry")).unwrap(), "the last copy");
         assert_eq!(Identity::read(&disk).unwrap(), None);
-        assert_eq!(set_aside(dir.path(), 7).unwrap(), None, "once is enough");
+        assert_eq!(set_aside(dir.path(), 7).unwrap(), None, "a second call has nothing to move");
     }
 }

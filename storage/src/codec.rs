@@ -1,18 +1,18 @@
-//! Fixed big-endian integers and LEB128 lengths, and a cursor that reads them without panicking.
+//! Encoding helpers: fixed-width big-endian integers, LEB128 lengths, and a cursor that decodes them without panicking.
 
-/// Why bytes could not be read.
+/// An error from decoding stored bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
-    /// The bytes end before the value does.
+    /// The input ends in the middle of a value.
     #[error("unexpected end of data")]
     Short,
     /// Bytes remain after the value.
     #[error("{0} unexpected trailing bytes")]
     Long(usize),
-    /// Another format version.
+    /// The format version is not supported.
     #[error("unsupported format version {0}")]
     Version(u8),
-    /// A value outside its range, or a length that is not in its shortest form.
+    /// A value is out of range, or a length is not in its shortest encoding.
     #[error("a field is out of range")]
     Range,
     /// The checksum does not match.
@@ -29,7 +29,7 @@ pub(crate) fn put_varint(out: &mut Vec<u8>, mut value: u64) {
     out.push(value as u8);
 }
 
-/// Reads a byte slice from its front.
+/// Decodes values from the front of a byte slice.
 pub(crate) struct Cursor<'a> {
     rest: &'a [u8],
 }

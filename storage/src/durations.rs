@@ -3,13 +3,13 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// The first step's upper end, microseconds; each further one is twice as long.
+/// The upper bound of the first bucket, in microseconds. Each further bound is twice the previous bound.
 const FIRST_US: u64 = 250;
 
-/// Steps; what takes longer than the last one, 4 s, is counted behind them.
+/// The number of bounded buckets. Durations above the last bound, about 4 s, go into an overflow bucket.
 const STEPS: usize = 15;
 
-/// Counts of durations. Shared by reference.
+/// A histogram of durations that can be updated through a shared reference.
 #[derive(Debug, Default)]
 pub struct Durations {
     counts: [AtomicU64; STEPS + 1],
@@ -17,7 +17,7 @@ pub struct Durations {
 }
 
 impl Durations {
-    /// Something took so long.
+    /// Records a duration.
     pub fn note(&self, took: Duration) {
         let us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
         let step = us.div_ceil(FIRST_US).max(1).next_power_of_two().trailing_zeros() as usize;
@@ -25,8 +25,8 @@ impl Durations {
         self.sum_us.fetch_add(us, Ordering::Relaxed);
     }
 
-    /// The sum, in seconds, and for each step its upper end and how many were within it and beyond the one before. Not a consistent
-    /// cut.
+    /// Returns the sum in seconds, and each bucket's upper bound and non-cumulative count. The values are not read
+    /// atomically as a group.
     pub fn view(&self) -> (f64, Vec<(f64, u64)>) {
         let end = |step: usize| match step {
             STEPS => f64::INFINITY,
@@ -43,7 +43,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_duration_is_counted_in_the_step_that_ends_above_it() {
+    fn durations_fall_into_bucket_with_next_upper_bound() {
         let durations = Durations::default();
         for us in [0, 250, 251, 500, 501, 4_096_000, 4_096_001, 60_000_000] {
             durations.note(Duration::from_micros(us));

@@ -1,44 +1,44 @@
-//! One entry of a shard's log, framed once for the log and for replication.
+//! An entry of a shard's log, encoded once into a frame that both the log and replication use.
 
 use bytes::{BufMut, Bytes, BytesMut};
 
 use crate::codec::{CodecError, Cursor};
 
-/// Longest payload of one entry, in bytes: a batch of commands (256 KiB) with room for what wraps it.
+/// The maximum payload size of an entry, in bytes. It fits a batch of commands (256 KiB) and its envelope.
 pub const MAX_ENTRY_BYTES: usize = 1 << 20;
 
 const VERSION: u8 = 1;
-/// Of a frame whose payload is sealed: only the log's files have such.
+/// The version of a frame with an encrypted payload. Such frames exist only in the log's files.
 const SEALED_VERSION: u8 = 2;
-/// Version, term, index, payload length.
+/// The size of the version, term, index and payload length.
 const HEADER: usize = 1 + 8 + 8 + 4;
 const CRC: usize = 4;
 
-/// What sealing adds to a payload, at most.
+/// The maximum number of bytes that encryption adds to a payload.
 const SEAL_BYTES: usize = 32;
 
-/// Why framed bytes are not an entry.
+/// An error from decoding a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EntryError {
-    /// They are something else, or damaged.
+    /// The bytes are not a frame, or are corrupt.
     #[error("invalid log entry: {0}")]
     Codec(#[from] CodecError),
-    /// They are sealed with a key that is not there.
+    /// The payload cannot be decrypted with any available key.
     #[error("cannot decrypt the log entry: it is damaged, or encrypted with another key")]
     Closed,
 }
 
-/// An entry: where it stands, its payload, and the frame that holds both.
+/// A log entry: its position, its payload, and the frame that encodes both.
 ///
-/// The frame (`version ‖ term ‖ index ‖ payload length ‖ payload ‖ CRC32C`) is made once, by whoever makes
-/// the entry; log and replication carry those very bytes. `payload` is a slice of it.
+/// The frame (`version ‖ term ‖ index ‖ payload length ‖ payload ‖ CRC32C`) is built once, when the entry is created.
+/// The log and replication both use those bytes, and `payload` is a slice of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogEntry {
-    /// Term of the leader that made it.
+    /// The term of the leader that created the entry.
     pub term: u64,
-    /// Place in the shard's log, from 1 (an index of 0 is allowed for bootstrapping).
+    /// The position in the shard's log, starting at 1. Index 0 is allowed for bootstrapping.
     pub index: u64,
-    /// What the entry says, opaque to storage.
+    /// The entry's data, which is opaque to storage.
     pub payload: Bytes,
     frame: Bytes,
 }
@@ -55,8 +55,8 @@ fn frame(version: u8, term: u64, index: u64, payload: &[u8]) -> Bytes {
 }
 
 impl LogEntry {
-    /// Frames `payload`, which is copied for it. Whoever has the entry shares the frame; the log's writer, and each stream of
-    /// replication, copies it once more into a buffer of its own.
+    /// Creates an entry by copying `payload` into a new frame. Clones share the frame. The log writer and each
+    /// replication stream copy it once more, into their own buffers.
     ///
     /// # Panics
     /// If the payload is longer than [`MAX_ENTRY_BYTES`].
@@ -66,12 +66,12 @@ impl LogEntry {
         Self { term, index, payload: frame.slice(HEADER..HEADER + payload.len()), frame }
     }
 
-    /// The frame of an entry whose payload is sealed.
+    /// Builds the frame for an already encrypted payload.
     pub(crate) fn sealed_frame(term: u64, index: u64, payload: &[u8]) -> Bytes {
         frame(SEALED_VERSION, term, index, payload)
     }
 
-    /// Term, index and sealed payload of such a frame; nothing if it is in the clear.
+    /// Returns the term, index and encrypted payload of a frame, or `None` if the frame is not encrypted.
     pub(crate) fn read_sealed(frame: &Bytes) -> Result<Option<(u64, u64, Bytes)>, EntryError> {
         if frame.first() != Some(&SEALED_VERSION) {
             return Ok(None);
@@ -80,17 +80,17 @@ impl LogEntry {
         Ok(Some((term, index, payload)))
     }
 
-    /// The framed bytes, shared: what the log stores and what replication sends.
+    /// Returns the frame, which the log stores and replication sends. Does not copy it.
     pub fn encoded(&self) -> Bytes {
         self.frame.clone()
     }
 
-    /// Bytes of the frame.
+    /// Returns the size of the frame in bytes.
     pub fn encoded_len(&self) -> usize {
         self.frame.len()
     }
 
-    /// Term and index of a frame whose checksum was verified before.
+    /// Returns the term and index of a frame whose checksum has already been verified.
     pub(crate) fn peek(frame: &[u8]) -> Result<(u64, u64), EntryError> {
         let mut cursor = Cursor::new(frame);
         match cursor.u8()? {
@@ -99,15 +99,16 @@ impl LogEntry {
         }
     }
 
-    /// Reads one frame; the entry keeps a reference to `frame` and copies nothing.
+    /// Decodes a frame. The entry references `frame` instead of copying it.
     ///
     /// # Errors
-    /// Bytes that are short, long, of another version, over the limit, or whose checksum does not match.
+    /// Fails if the frame is truncated, has trailing bytes, exceeds the size limit, or has the wrong version or
+    /// checksum.
     pub fn decode(frame: Bytes) -> Result<Self, EntryError> {
         Self::read(frame, VERSION, true)
     }
 
-    /// As [`decode`](Self::decode), for a frame that never left memory.
+    /// Like [`decode`](Self::decode), but skips the checksum. Use it only for a frame that never left memory.
     pub(crate) fn trusted(frame: Bytes) -> Result<Self, EntryError> {
         Self::read(frame, VERSION, false)
     }

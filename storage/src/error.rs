@@ -1,4 +1,4 @@
-//! The errors of the store. Their messages say what to do.
+//! The store's error types. Their messages tell the operator what to do.
 
 use std::io;
 use std::path::PathBuf;
@@ -10,37 +10,36 @@ use crate::codec::CodecError;
 use crate::engine::EngineError;
 use crate::seal::KeyId;
 
-/// Why a data directory was not opened. Nothing in it was changed, except by `Io` in a directory that was new.
+/// An error from opening a data directory. The directory is unchanged, except after an `Io` error in a new directory.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// Another process holds the directory.
+    /// Another process has locked the directory.
     #[error("{} is in use by another process: stop that process, or use a separate data directory for this node", .0.display())]
     Locked(PathBuf),
-    /// Written by a newer program.
+    /// The data was written by a newer release.
     #[error(
         "{what} has format version {found}, but this release supports versions up to {known}: start a newer release"
     )]
     NewerFormat {
-        /// What was read.
+        /// The file or component that was read.
         what: &'static str,
-        /// Its version.
+        /// The version found on disk.
         found: u8,
-        /// The newest version this program reads.
+        /// The newest version that this release can read.
         known: u8,
     },
-    /// The cluster has risen to a feature level that this program cannot serve.
+    /// The cluster has moved to a feature level that this release does not support.
     #[error(
         "this data directory is at feature level {level}, but this release supports levels up to {newest}: start \
          Hansard {release} or later; nothing was changed",
         newest = level::NEWEST
     )]
     NewerLevel {
-        /// The level.
         level: u64,
-        /// The first release that serves it.
+        /// The first release that supports the level.
         release: Release,
     },
-    /// Something in the directory is sealed with a key that is not there.
+    /// Data in the directory is encrypted with a key that was not provided.
     #[error(
         "this data directory is encrypted with cluster key {id}, but {}: set cluster_key (--cluster-key, \
          HANSARD_CLUSTER_KEY) to a file that contains the key. Copy the file from another node, or recover it from \
@@ -48,62 +47,61 @@ pub enum OpenError {
         if *has_others { "the key file does not contain that key" } else { "no key file was given" }
     )]
     KeyMissing {
-        /// What the key is called.
+        /// The id of the missing key.
         id: KeyId,
-        /// There are other keys.
+        /// Whether a key file with other keys was provided.
         has_others: bool,
     },
-    /// Written by a program that is too old.
+    /// The data was written by a release that is too old.
     #[error(
         "{what} has format version {found}, but this release requires at least version {oldest}: start the release \
          that wrote it"
     )]
     OlderFormat {
-        /// What was read.
+        /// The file or component that was read.
         what: &'static str,
-        /// Its version.
+        /// The version found on disk.
         found: u8,
-        /// The oldest version this program reads.
+        /// The oldest version that this release can read.
         oldest: u8,
     },
     /// The directory belongs to another cluster.
     #[error("this directory belongs to cluster {found}, not to {expected}: check this node's data directory setting")]
     ForeignCluster {
-        /// The cluster in the directory.
+        /// The cluster id stored in the directory.
         found: ClusterId,
-        /// The cluster that was asked for.
+        /// The cluster id that the caller expected.
         expected: ClusterId,
     },
-    /// The disk has no room for what a node writes.
+    /// The disk has too little free space for a node to start.
     #[error(
         "the disk is full: {free} bytes are free, but a node needs {needed} to start: free up space, or use a larger \
          disk"
     )]
     Full {
-        /// Bytes that can still be written.
+        /// The free space, in bytes.
         free: u64,
-        /// Bytes that are needed.
+        /// The required free space, in bytes.
         needed: u64,
     },
-    /// What the directory says was durable is not there, or is not what was written.
+    /// Data that the directory records as durable is missing or corrupt.
     #[error("damaged data: {what} in {place}. Nothing was changed. {advice}")]
     Damaged {
-        /// What is wrong.
+        /// A description of the damage.
         what: String,
-        /// File and offset, or the part of the store.
+        /// The file and offset, or the part of the store.
         place: String,
-        /// What the operator should do.
+        /// Instructions for the operator.
         advice: &'static str,
     },
-    /// An option that can't work.
+    /// An option has an invalid value.
     #[error("bad storage option: {0}")]
     BadOption(String),
     /// The file system failed.
     #[error("{what}: {source}; check the disk, its permissions and its free space")]
     Io {
-        /// What was tried.
+        /// The operation that failed.
         what: String,
-        /// How it failed.
         source: io::Error,
     },
     /// The state engine failed to open or to read.
@@ -111,7 +109,7 @@ pub enum OpenError {
     Engine(#[from] EngineError),
 }
 
-/// Advice for damage: the replica is not lost for others, and its data may be the last copy.
+/// The advice for a damaged directory. The shards normally survive on other nodes, but this may be the last copy.
 pub(crate) const KEEP_AND_REJOIN: &str = "Keep this directory: it may hold the last copy of some data. Run `hansard cluster status`. If every shard has a \
      leader, start this node with --rejoin and its id, which moves these files aside and joins as a new node. \
      Otherwise, restore the missing data, or ask for help";
@@ -127,19 +125,19 @@ impl OpenError {
     }
 }
 
-/// Why a read or a write of the state failed. Writes that fail have called the fatal hook before.
+/// An error from reading or writing the state. A failed write has already called the fatal hook.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum StoreError {
     /// The engine failed.
     #[error("the state engine failed: {0}")]
     Engine(#[from] EngineError),
-    /// Stored bytes of storage's own rows can't be read.
+    /// One of the store's own metadata rows cannot be decoded.
     #[error("a storage metadata row is unreadable: {0}; restart the node, and replace it if the error persists")]
     Row(#[from] CodecError),
     /// The shard was removed from this node.
     #[error("the shard is no longer on this node")]
     ShardGone,
-    /// The log failed before; the process is about to end.
+    /// The log has failed, and the process is about to exit.
     #[error("the log failed: {0}")]
     Log(String),
     /// Another snapshot is being installed into this shard.
@@ -147,46 +145,45 @@ pub enum StoreError {
     Installing,
 }
 
-/// Why a snapshot could not be read or installed.
+/// An error from reading or installing a snapshot.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum SnapshotError {
     /// Storage failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// A chunk is not one of this format.
+    /// A chunk cannot be decoded.
     #[error("chunk {number} is unreadable: {source}; fetch the snapshot again")]
     Chunk {
-        /// The number expected.
+        /// The expected chunk number.
         number: u32,
-        /// What is wrong with it.
         source: CodecError,
     },
-    /// Chunks or rows came out of order.
+    /// A chunk arrived out of order.
     #[error("expected chunk {expected}, received {found}; fetch the snapshot again")]
     Order {
-        /// The number expected.
+        /// The expected chunk number.
         expected: u32,
-        /// The number found.
+        /// The received chunk number.
         found: u32,
     },
-    /// The snapshot does not end as it should.
+    /// Chunks or rows are missing, surplus or out of order.
     #[error("the snapshot is incomplete or has extra data; fetch it again")]
     Incomplete,
-    /// Nothing, or something else, is kept of it.
+    /// The stored partial snapshot is missing, or is not at the position from which the caller wants to resume.
     #[error("cannot resume the snapshot at this position: query the transfer's progress again")]
     NotKept,
-    /// The shard is already past it.
+    /// The shard has already applied entries after the end of the snapshot.
     #[error("the snapshot is not needed: it ends at {offered}, and the shard has already applied {applied}")]
     Old {
-        /// Index of the last applied entry.
+        /// The index of the last applied entry.
         applied: u64,
-        /// Index of the snapshot.
+        /// The index of the snapshot's last entry.
         offered: u64,
     },
-    /// Nothing was applied yet, so there is nothing to take a snapshot of.
+    /// The shard has applied no entries yet, so it has no state for a snapshot.
     #[error("the shard is empty; apply an entry first")]
     Empty,
-    /// A row that does not fit a chunk.
+    /// A row is too large for a chunk.
     #[error("a row of {0} bytes does not fit in a snapshot chunk")]
     RowTooLong(usize),
 }

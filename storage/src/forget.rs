@@ -1,4 +1,5 @@
-//! The store's interface for removing erased data from the disk, and for asking which keys its data is sealed with.
+//! The store's interface for scrubbing, which physically removes erased data from the disk. Also reports the encryption
+//! status.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -10,57 +11,61 @@ use crate::shard::Durable;
 use crate::state::pending_erasures;
 use crate::store::Store;
 
-/// A removal of erased data from the disk that is in progress: see [`Store::begin_forgetting`].
+/// A scrub in progress. See [`Store::begin_scrub`].
 #[derive(Debug)]
 pub struct Forgetting {
     noted: pending_erasures::PendingErasures,
-    /// All of the log before this segment goes.
+    /// All log segments before this one must be removed.
     segment: u64,
-    /// It is gone. From then on segments are kept to be written over again, which hold nothing of before.
+    /// Whether those segments have been removed. After that, the log recycles segments again, since none holds data
+    /// from before the scrub.
     log_is_gone: AtomicBool,
 }
 
 impl Store {
-    /// With which keys what is here is sealed; none without a cluster key.
+    /// Returns which keys the stored data is encrypted with, or `None` if there is no cluster key.
     pub fn sealed_with(&self) -> Option<SealedWith> {
         self.inner.sealer.as_ref().map(|sealer| sealer.view())
     }
 
-    /// Whether something may still be on the disk that was erased, or that went with rows which others replaced.
+    /// Returns whether the disk may still hold erased data, including erased data in rows that a snapshot replaced.
     pub fn has_to_forget(&self) -> bool {
         self.inner.tables.to_forget().is_some()
     }
 
-    /// Since when replicas that have left this node may still lie on the disk, in the clear; 0 until [`date_left`](Self::date_left) says
-    /// it. Others are written over them in time; this node does not hear what is erased from their shards meanwhile.
+    /// Returns since when the disk may hold unencrypted rows of replicas that were removed from this node, or `None` if
+    /// it holds none. The time is 0 until [`set_leftovers_since`](Self::set_leftovers_since) is called.
+    ///
+    /// Such rows are overwritten eventually, but until then this node does not learn of erasures in their shards.
     ///
     /// # Errors
-    /// Storage failed; the fatal hook was called.
+    /// Fails if storage fails, after calling the fatal hook.
     pub fn left(&self) -> Result<Option<i64>, StoreError> {
         self.inner.tables.left()
     }
 
-    /// Says since when, microseconds UTC.
+    /// Records since when the disk may hold rows of removed replicas, in microseconds UTC.
     ///
     /// # Errors
-    /// Storage failed; the fatal hook was called.
+    /// Fails if storage fails, after calling the fatal hook.
     pub fn date_left(&self, since_us: i64) -> Result<(), StoreError> {
         self.inner.tables.date_left(since_us)
     }
 
-    /// From now on what they have left behind is [to be forgotten](Self::has_to_forget).
+    /// Adds the leftover rows of removed replicas to the data that [needs a scrub](Self::needs_scrub).
     ///
     /// # Errors
-    /// Storage failed; the fatal hook was called.
+    /// Fails if storage fails, after calling the fatal hook.
     pub fn forget_left(&self) -> Result<(), StoreError> {
         self.inner.tables.forget_left()
     }
 
-    /// Begins to have the disk forget it: what the engine has of it in older files, and all of the log that is there now. The latter is
-    /// up to the caller, who has the shards purge [`log_before`](Self::log_before). Blocks.
+    /// Starts removing erased data from the engine's older files, and all current log segments. To release the
+    /// segments, the caller must purge the entries that [`entries_blocking_scrub`](Self::entries_blocking_scrub)
+    /// returns. Blocks.
     ///
     /// # Errors
-    /// Storage failed; the fatal hook was called.
+    /// Fails if storage fails, after calling the fatal hook.
     pub fn begin_forgetting(&self) -> Result<Forgetting, StoreError> {
         let noted = self.inner.tables.to_forget().unwrap_or_default();
         self.inner.tables.begin_forgetting(&noted)?;
@@ -70,15 +75,16 @@ impl Store {
         Ok(Forgetting { noted, segment: log.newest_segment(), log_is_gone: AtomicBool::new(false) })
     }
 
-    /// The shards whose log still has entries from before, and the last such entry of each.
+    /// Returns the shards that still have log entries from before the scrub, each with the index of its last such
+    /// entry.
     pub fn log_before(&self, begun: &Forgetting) -> Vec<(ShardId, u64)> {
         self.inner.log.before(begun.segment)
     }
 
-    /// Whether nothing of it is on the disk any more. Call it now and then: it goes on with what the engine does beside.
+    /// Advances the engine's background work, and returns whether the scrub has finished. Call it periodically.
     ///
     /// # Errors
-    /// Storage failed; the fatal hook was called.
+    /// Fails if storage fails, after calling the fatal hook.
     pub fn has_forgotten(&self, begun: &Forgetting) -> Result<bool, StoreError> {
         let state = self.inner.tables.has_forgotten()?;
         let log = begun.log_is_gone.load(Ordering::Relaxed)

@@ -1,6 +1,7 @@
-//! Exposes the private decoders of the on-disk formats, each followed by its encoder, to `tests/fuzz` and
-//! `tests/instructions`. Bytes that a decoder accepts must encode to the same bytes again. It is not part of the
-//! library's interface.
+//! Exposes the private decoders of the on-disk formats to `tests/fuzz` and `tests/instructions`. Each function decodes
+//! its input and encodes it again, which must reproduce the input, or returns the decoder's error.
+//!
+//! This module is not part of the library's interface.
 
 use bytes::Bytes;
 
@@ -16,62 +17,59 @@ use crate::snapshot::partial::PartialRow;
 use crate::state::directory::{ShardRow, mark_row, read_mark_row, read_store_row, store_row};
 use crate::state::former_replica::FormerReplica;
 
-/// `IDENTITY`.
-///
-/// # Errors
-/// The reader's, here and below.
+/// Round-trips the `IDENTITY` file.
 pub fn identity(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     Identity::decode(bytes).map(|identity| identity.encode())
 }
 
-/// `LIVES`.
+/// Round-trips the `LIVES` file.
 pub fn lives(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     Lives::decode(bytes).map(|lives| lives.encode())
 }
 
-/// The applied mark, in snapshots.
+/// Round-trips an applied mark, as snapshots encode it.
 pub fn applied_mark(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     AppliedMark::decode(bytes).map(|mark| mark.encode())
 }
 
-/// The directory's row of an applied mark.
+/// Round-trips the directory row that holds an applied mark.
 pub fn applied_mark_row(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     read_mark_row(bytes).map(|(mark, logged)| mark_row(&mark, logged))
 }
 
-/// The directory's row of the store.
+/// Round-trips the directory row that identifies the store.
 pub fn directory_store_row(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     read_store_row(bytes).map(|(store, cluster)| store_row(store, cluster))
 }
 
-/// The directory's row of a shard.
+/// Round-trips the directory row of a shard.
 pub fn directory_shard_row(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     ShardRow::decode(bytes).map(|row| row.encode())
 }
 
-/// The directory's row of a snapshot that is not installed.
+/// Round-trips the directory row of a partly received snapshot.
 pub fn directory_partial_row(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     PartialRow::decode(bytes).map(|row| row.encode())
 }
 
-/// The directory's row of a replica that was removed.
+/// Round-trips the directory row of a removed replica.
 pub fn directory_former_row(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     FormerReplica::decode(bytes).map(|row| row.encode())
 }
 
-/// A header slot of a log segment, without the zeros that fill its block.
+/// Round-trips a header slot of a log segment, without its zero padding.
 pub fn segment_header(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     let whole = SegmentHeader::decode(bytes)?.encode();
     Ok(whole[..SegmentHeader::BYTES].to_vec())
 }
 
-/// The store whose log's records these are, and those of the golden file.
+/// The store id used for log records here and in the golden file.
 const STORE: [u8; 16] = [0x77; 16];
 
-/// What the checksums of its records start from.
+/// The checksum seed of that store's records.
 pub const RECORD_SEED: u32 = 0x7777_7777;
 
-/// A record of the log: the first one in `bytes`, and only that is given back.
+/// Round-trips the first log record in `bytes`, and ignores the rest.
 pub fn log_record(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     let (header, body) = read_record(RecordKey::of(STORE), bytes)?;
     let record = Record::decode(header.kind, &Bytes::copy_from_slice(body))?;
@@ -80,7 +78,7 @@ pub fn log_record(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     Ok(out)
 }
 
-/// An entry's record, as the log writes it.
+/// Encodes an entry as a log record.
 pub fn entry_record(entry: &LogEntry) -> Vec<u8> {
     let record = Record::Entry(entry.encoded());
     let mut out = Vec::new();
@@ -89,16 +87,16 @@ pub fn entry_record(entry: &LogEntry) -> Vec<u8> {
     out
 }
 
-/// How many records there are in what is left after a break of the log, wherever they start.
+/// Counts the valid records at any offset in `bytes`, as recovery does after the first invalid record.
 pub fn records_after_a_break(bytes: &[u8]) -> usize {
     find_records(RecordKey::of(STORE), bytes).count()
 }
 
-/// A chunk of a snapshot.
+/// Round-trips a snapshot chunk.
 pub fn snapshot_chunk(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     let chunk = Chunk::decode(bytes)?;
     let mut builder = ChunkBuilder::new(chunk.number, chunk.mark.as_ref(), CHUNK_BYTES);
     let taken = chunk.rows.iter().all(|(row, value)| builder.add(row, value));
-    // A builder stops a little before the bound that readers keep.
+    // The builder's size limit is slightly lower than the decoder's, so a valid chunk may not fit.
     Ok(if taken { builder.finish(chunk.total).to_vec() } else { bytes.to_vec() })
 }

@@ -13,38 +13,38 @@ use crate::error::{OpenError, StoreError};
 use crate::options::FatalHook;
 use crate::seal::{self, Sealer};
 
-/// File name in the data directory.
+/// The file's name in the data directory.
 pub(crate) const FILE: &str = "IDENTITY";
 const MAGIC: &[u8; 8] = b"HANSARDI";
-/// Of the first feature level, whose programs know no other: they refuse a directory of a later one before they read
-/// more of it.
+/// The format version at the first feature level. Releases of that level know no other version, so they refuse a
+/// directory of a later level before reading anything else.
 const FIRST_VERSION: u8 = 1;
 const VERSION: u8 = 2;
 
-/// Ids of a store, fixed when its directory was made (the cluster: when it joined one).
+/// The ids of a store. They are fixed when the directory is created, except the cluster id, which is set on joining.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// Random id of this directory; log segments and state carry it.
+    /// The random id of this directory, which log segments and the state also store.
     pub store: [u8; 16],
-    /// The node's id in consensus. Never reused: an empty directory gets a new one.
+    /// The node's Raft id. It is never reused: an empty directory gets a new id.
     pub node: u64,
-    /// The cluster, once known.
+    /// The cluster id, once the node has joined a cluster.
     pub cluster: Option<ClusterId>,
-    /// The highest feature level of anything in the directory.
+    /// The highest feature level of any data in the directory.
     pub level: u64,
-    /// The first release that serves it.
+    /// The first release that supports `level`.
     pub release: Release,
 }
 
 impl Identity {
-    /// Of a new directory.
+    /// Creates the identity of a new directory.
     pub(crate) fn new(store: [u8; 16], node: u64) -> Self {
         let release = level::release_of(FIRST).expect("the first level is known");
         Self { store, node, cluster: None, level: FIRST, release }
     }
 
-    /// `magic ‖ version ‖ [level ‖ release] ‖ store ‖ node ‖ has cluster ‖ cluster ‖ CRC32C`; without level and release
-    /// at the first level.
+    /// Encodes `magic ‖ version ‖ [level ‖ release] ‖ store ‖ node ‖ has cluster ‖ cluster ‖ CRC32C`. The level and
+    /// release are omitted at the first feature level.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = MAGIC.to_vec();
         if self.level <= FIRST {
@@ -65,7 +65,7 @@ impl Identity {
         out
     }
 
-    /// The version is looked at before the checksum: a newer format may have another length.
+    /// Checks the version before the checksum, because a newer format may have a different length.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut cursor = Cursor::new(bytes);
         if cursor.take(MAGIC.len())? != MAGIC {
@@ -115,12 +115,12 @@ impl Identity {
     }
 }
 
-/// The identity of an open directory, which is replaced on the disk first.
+/// The identity of an open directory. A change is written to disk before it becomes visible in memory.
 pub(crate) struct IdentityFile {
     disk: Arc<dyn Disk>,
     fatal: FatalHook,
     known: Mutex<Identity>,
-    /// That of `known`: it is asked for with every command.
+    /// A lock-free copy of the current level, which is read for every command.
     level: AtomicU64,
     sealer: Option<Arc<Sealer>>,
 }
@@ -138,7 +138,7 @@ impl IdentityFile {
         self.level.load(Ordering::Relaxed)
     }
 
-    /// Writes it durably. The caller holds what is to be replaced.
+    /// Durably writes `identity`. The caller must hold the guard from [`lock`](Self::lock).
     pub(crate) fn write(&self, identity: &Identity) -> Result<(), StoreError> {
         identity
             .write(self.disk.as_ref())
@@ -150,7 +150,7 @@ impl IdentityFile {
         StoreError::Log(what.to_owned())
     }
 
-    /// Notes that the directory will hold what is of this feature level, unless it does already.
+    /// Durably raises the directory's feature level to `level`, unless it is already that high.
     pub(crate) fn raise(&self, level: u64) -> Result<(), StoreError> {
         if level <= self.level() {
             return Ok(());
@@ -176,7 +176,7 @@ mod tests {
     use crate::disk::SimDisk;
 
     #[test]
-    fn golden() {
+    fn identity_encoding_matches_golden_files() {
         let identity = Identity {
             store: [0x11; 16],
             node: 0x0102_0304_0506_0708,
@@ -190,10 +190,10 @@ mod tests {
         assert_eq!(Identity::decode(&raised.encode()), Ok(raised));
     }
 
-    // Promise rolling-upgrades: Data of a feature level that a program cannot serve is refused before anything of it is
-    // read.
+    // Promise rolling-upgrades: A directory at a feature level that this release does not support is refused before its
+    // data is read.
     #[test]
-    fn a_directory_of_a_later_level_is_refused_and_names_the_release() {
+    fn newer_feature_level_error_names_required_release() {
         let disk = SimDisk::new(1);
         let release = Release { major: 7, minor: 3 };
         let later = Identity { level: level::NEWEST + 1, release, ..Identity::new([1; 16], 1) };
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn every_flipped_bit_is_noticed() {
+    fn any_flipped_bit_fails_decoding() {
         let bytes = Identity::new([7; 16], 9).encode();
         for bit in 0..bytes.len() * 8 {
             let mut damaged = bytes.clone();

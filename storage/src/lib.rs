@@ -1,16 +1,15 @@
-//! The node's storage: one log for all shards, tables of bytes per shard, snapshots.
+//! The node's storage: one log for all shards, key-value tables per shard, and snapshots.
 //!
-//! Storage knows nothing of rooms, people or consensus. It keeps what it is given in tables of bytes
-//! ([`ShardRows`], an implementation of [`hansard_domain::Rows`]), and entries and votes in one
-//! node-wide segmented log ([`ShardLog`]).
+//! This crate knows nothing about rooms, users or consensus. It stores rows as bytes ([`ShardRows`], an implementation
+//! of [`hansard_domain::Rows`]), and entries and votes in one node-wide segmented log ([`ShardLog`]).
 //!
-//! The promises, each with a test:
-//! * a callback of [`ShardLog::append`] runs after the fsync that covers the entries, never before;
-//! * appends, votes, truncations and purges of one shard take effect in the order they were submitted;
-//! * the log is purged only up to what a flush of the state made durable;
-//! * what a replica has promised holds for the next one of its shard on this node;
-//! * a damaged directory is refused with [`OpenError::Damaged`] and left as it is;
-//! * a storage error is reported, then ends the process through [`FatalHook`]; nothing is retried.
+//! It gives these guarantees, each of which has a test:
+//! * The callback of [`ShardLog::append`] runs only after the fsync that covers the entries.
+//! * A shard's appends, votes, truncations and purges take effect in the order in which they were submitted.
+//! * The log is purged only up to the point that a flush of the state has made durable.
+//! * A removed replica's vote and last log position still bind the next replica of that shard on this node.
+//! * A damaged directory is refused with [`OpenError::Damaged`], and left unchanged.
+//! * A storage error is reported, and then terminates the process through [`FatalHook`]. Nothing is retried.
 
 mod aside;
 mod codec;

@@ -1,7 +1,7 @@
-//! The lives (incarnations) of a node, one for each start of its process, and what it has noted of other nodes' lives.
+//! Stores a node's incarnations, one for each start of its process, and the incarnations it has recorded for its peers.
 //!
-//! A node cannot tell that its directory was replaced by an older copy, since that copy is intact. Other nodes can, if
-//! they have noted more than the copy knows.
+//! A node cannot detect that its directory was replaced by an older copy, since that copy is intact. Its peers can
+//! detect it if they have recorded more progress than the copy contains.
 
 use std::collections::BTreeMap;
 
@@ -11,37 +11,37 @@ use crate::codec::{CodecError, Cursor, put_varint};
 use crate::disk::Disk;
 use crate::error::OpenError;
 
-/// File name in the data directory. Programs that do not know it pass over it.
+/// The file's name in the data directory. Older releases ignore the file.
 pub(crate) const FILE: &str = "LIVES";
 const MAGIC: &[u8; 8] = b"HANSARDL";
 const VERSION: u8 = 1;
 
-/// One life of a node.
+/// One run of a node's process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Life {
-    /// One more than that of the life before, from 1.
+    /// Starts at 1, and increases by one with each start.
     pub number: u64,
-    /// Random: two lives that go on from the same one have the same number.
+    /// A random id. It distinguishes two incarnations that started from copies of the same directory, and so have the
+    /// same number.
     pub id: u64,
 }
 
-/// What is noted of another node.
+/// The latest known incarnation of another node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Noted {
-    /// Its newest life.
     pub life: Life,
-    /// The last record that it had synced by then, as it said.
+    /// The sequence number of the last log record that the peer reported as synced.
     pub synced: u64,
-    /// Where it was reached.
+    /// The address at which the peer was reached.
     pub address: String,
 }
 
-/// This node's own lives, and those that it has noted of other nodes.
+/// This node's own incarnations, and those that it has recorded for its peers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lives {
-    /// This node's own: the last one that enough others are known to have noted, and all since then.
+    /// The last incarnation of this node that enough peers are known to have recorded, followed by all later ones.
     pub own: Vec<Life>,
-    /// Other nodes, by id.
+    /// The peers' incarnations, by node id.
     pub noted: BTreeMap<u64, Noted>,
 }
 
@@ -55,7 +55,8 @@ fn life(cursor: &mut Cursor<'_>) -> Result<Life, CodecError> {
 }
 
 impl Lives {
-    /// `magic ‖ version ‖ count ‖ own lives ‖ count ‖ (node ‖ life ‖ synced ‖ length ‖ address) … ‖ CRC32C`, nodes ascending.
+    /// Encodes `magic ‖ version ‖ count ‖ own incarnations ‖ count ‖ peers ‖ CRC32C`. Each peer is `node ‖ incarnation
+    /// ‖ synced ‖ length ‖ address`, in ascending order of node id.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = MAGIC.to_vec();
         out.push(VERSION);
@@ -74,7 +75,7 @@ impl Lives {
         out
     }
 
-    /// The version is looked at before the checksum: a newer format may have another length.
+    /// Checks the version before the checksum, because a newer format may have a different length.
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut cursor = Cursor::new(bytes);
         if cursor.take(MAGIC.len())? != MAGIC {
@@ -102,7 +103,8 @@ impl Lives {
         Ok(lives)
     }
 
-    /// None at all where there is no file: a new directory, or one that an older program wrote.
+    /// Reads the file. Returns no incarnations if it is missing, as in a new directory or one written by an older
+    /// release.
     pub(crate) fn read(disk: &dyn Disk) -> Result<Self, OpenError> {
         let Some(bytes) = disk.read(FILE).map_err(OpenError::io("reading LIVES"))? else {
             return Ok(Self::default());
@@ -136,14 +138,14 @@ mod tests {
     }
 
     #[test]
-    fn golden() {
+    fn incarnations_encoding_matches_golden_file() {
         crate::golden::check("lives", &sample().encode());
         assert_eq!(Lives::decode(&sample().encode()), Ok(sample()));
         assert_eq!(Lives::decode(&Lives::default().encode()), Ok(Lives::default()));
     }
 
     #[test]
-    fn every_flipped_bit_is_noticed() {
+    fn any_flipped_bit_fails_decoding() {
         let bytes = sample().encode();
         for bit in 0..bytes.len() * 8 {
             let mut damaged = bytes.clone();

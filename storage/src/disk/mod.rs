@@ -1,6 +1,6 @@
-//! The file system seam under the log: fixed-length files, synced writes, and file names.
+//! The file system abstraction that the log uses: fixed-length files, synced writes and directory operations.
 //!
-//! Names are relative to the store's directory, with `/` between parts.
+//! File names are relative to the store's directory, with `/` as the separator.
 
 mod private;
 mod real;
@@ -21,74 +21,65 @@ pub use sim::{SimDisk, SimDiskFaults};
 
 /// An open file. Writes never grow it.
 pub trait DiskFile: Send + Sync {
-    /// Length in bytes.
+    /// Returns the file's length in bytes.
     fn len(&self) -> u64;
 
-    /// Whether the file has no bytes.
     fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// Overwrites bytes within the file. Not durable until [`sync`](Self::sync).
+    /// Overwrites bytes within the file. The write is not durable until [`sync`](Self::sync).
     ///
     /// # Errors
-    /// The device failed or is full; what the file holds there is unknown.
+    /// Fails if the device fails or is full. The content of the range is then unknown.
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
 
-    /// Makes all writes before the call durable (fdatasync).
+    /// Makes all earlier writes durable (fdatasync).
     ///
     /// # Errors
-    /// The device failed; it is unknown which writes are durable, and a second call would not tell.
+    /// Fails if the device fails. It is then unknown which writes are durable, even if a retry succeeds.
     fn sync(&self) -> io::Result<()>;
 
     /// Reads exactly `len` bytes.
     ///
     /// # Errors
-    /// The device failed, or the file is shorter.
+    /// Fails if the device fails or the file is too short.
     fn read_at(&self, offset: u64, len: usize) -> io::Result<Bytes>;
 }
 
-/// Held while this process owns the store; dropping it lets another one in.
+/// A guard that is held while this process owns the store. Dropping it lets another process open the store.
 pub trait DiskLock: Send + Sync {}
 
 /// A directory of files.
 pub trait Disk: Send + Sync + 'static {
-    /// Takes the lock file, or `None` if another process has it.
+    /// Locks the file `name`, or returns `None` if another process holds the lock.
     ///
     /// # Errors
-    /// The file can't be made or locked.
+    /// Fails if the file cannot be created or locked.
     fn lock(&self, name: &str) -> io::Result<Option<Box<dyn DiskLock>>>;
 
-    /// Makes directory `name`, durably, unless it is there.
-    ///
-    /// # Errors
-    /// The file system failed.
+    /// Durably creates the directory `name`, unless it exists.
     fn create_dir(&self, name: &str) -> io::Result<()>;
 
-    /// Makes a file of `len` zeros, really written and synced so that overwriting it needs no new blocks. The
-    /// name is durable only after [`sync_dir`](Self::sync_dir). A long file is made in pieces; after each, `rest` is told how long it
-    /// took, and may wait.
+    /// Creates a file of `len` zeros, which are written and synced so that overwriting them allocates no blocks. The
+    /// name is durable only after [`sync_dir`](Self::sync_dir).
+    ///
+    /// A large file is written in pieces. After each piece, `throttle` is called with the time it took, and may sleep.
     ///
     /// # Errors
-    /// The disk is full or failed; a partial file may be left.
+    /// Fails if the disk is full or fails. A partial file may remain.
     fn create(&self, name: &str, len: u64, rest: &dyn Fn(Duration)) -> io::Result<Arc<dyn DiskFile>>;
 
     /// Opens a file for reading and writing.
     ///
     /// # Errors
-    /// There is none, or the file system failed.
+    /// Fails if the file does not exist or the file system fails.
     fn open(&self, name: &str) -> io::Result<Arc<dyn DiskFile>>;
 
-    /// The whole of a small file, or `None` if there is none.
-    ///
-    /// # Errors
-    /// The file system failed.
+    /// Reads an entire small file. Returns `None` if it does not exist.
     fn read(&self, name: &str) -> io::Result<Option<Bytes>>;
 
-    /// Bytes of a file, or `None` if there is none.
-    ///
-    /// # Errors
-    /// The file system failed.
+    /// Returns a file's length in bytes, or `None` if it does not exist.
     fn len(&self, name: &str) -> io::Result<Option<u64>> {
         match self.open(name) {
             Ok(file) => Ok(Some(file.len())),
@@ -97,39 +88,25 @@ pub trait Disk: Send + Sync + 'static {
         }
     }
 
-    /// Replaces a small file atomically and durably: temporary file, sync, rename, directory sync.
+    /// Replaces a small file atomically and durably: writes a temporary file, syncs it, renames it, and syncs the
+    /// directory.
     ///
     /// # Errors
-    /// The file system failed; the file is the old or the new one.
+    /// Fails if the file system fails. The file then has either its old or its new content.
     fn replace(&self, name: &str, bytes: &[u8]) -> io::Result<()>;
 
-    /// Names in a directory (without its own name), sorted; empty if there is no such directory.
-    ///
-    /// # Errors
-    /// The file system failed.
+    /// Returns the sorted file names in a directory, without the directory prefix. A missing directory counts as empty.
     fn list(&self, dir: &str) -> io::Result<Vec<String>>;
 
-    /// Renames a file. Durable after [`sync_dir`](Self::sync_dir).
-    ///
-    /// # Errors
-    /// The file system failed.
+    /// Renames a file. The change is durable after [`sync_dir`](Self::sync_dir).
     fn rename(&self, from: &str, to: &str) -> io::Result<()>;
 
-    /// Removes a file if it is there. Durable after [`sync_dir`](Self::sync_dir).
-    ///
-    /// # Errors
-    /// The file system failed.
+    /// Removes a file if it exists. The change is durable after [`sync_dir`](Self::sync_dir).
     fn remove(&self, name: &str) -> io::Result<()>;
 
     /// Makes the names in a directory durable.
-    ///
-    /// # Errors
-    /// The file system failed.
     fn sync_dir(&self, dir: &str) -> io::Result<()>;
 
-    /// Bytes that can still be written.
-    ///
-    /// # Errors
-    /// The file system failed.
+    /// Returns the free space in bytes.
     fn free_bytes(&self) -> io::Result<u64>;
 }

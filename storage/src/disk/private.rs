@@ -1,8 +1,8 @@
-//! Keeps what is on disk private to the user that Hansard runs as.
+//! Restricts files and directories to the OS user that Hansard runs as.
 //!
-//! The one exception is a folder that is shared with a group on purpose, which its set-group-ID bit says: so Kubernetes prepares a volume
-//! for `fsGroup`. There the group keeps what it may, and may read what is new. What is below a folder that others can't enter needs
-//! no rights of its own.
+//! The exception is a directory with the set-group-ID bit, which is deliberately shared with a group. Kubernetes
+//! prepares a volume for `fsGroup` this way. The group then keeps its permissions, and may read new files. Files below
+//! a directory that other users cannot enter need no restrictions of their own.
 
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::io;
@@ -10,10 +10,10 @@ use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::Path;
 
 const SET_GROUP_ID: u32 = 0o2000;
-/// A folder that the group may read, and a file.
+/// The group's read permission bits for a directory and for a file.
 const GROUP_READS: [u32; 2] = [0o050, 0o040];
 
-/// Makes a folder, durably, unless it is there, and closes it to others.
+/// Durably creates a directory unless it exists, and removes other users' access to it.
 pub(crate) fn create_private_dir(dir: &Path) -> io::Result<()> {
     create(dir)?;
     let mode = fs::metadata(dir)?.permissions().mode() & 0o7777;
@@ -21,20 +21,20 @@ pub(crate) fn create_private_dir(dir: &Path) -> io::Result<()> {
     if private != mode
         && let Err(error) = fs::set_permissions(dir, Permissions::from_mode(private))
     {
-        // A volume's own folder often belongs to root; what is made in it is closed all the same.
+        // A volume's top directory often belongs to root. Files created inside it are still private.
         tracing::warn!(%error, dir = %dir.display(), "other users can list this directory: restrict its permissions (chmod o= DIR)");
     }
     Ok(())
 }
 
-/// The rights of a new file in a folder.
+/// Returns the permission bits for a new file in `dir`.
 pub(super) fn file_mode(dir: &Path) -> io::Result<u32> {
     let shared = fs::metadata(dir)?.permissions().mode() & SET_GROUP_ID != 0;
     Ok(if shared { 0o600 | GROUP_READS[1] } else { 0o600 })
 }
 
-/// Makes a folder unless it is there. Its name is durable once the folder above was synced, which somebody who made it may not have
-/// come to while it is empty.
+/// Creates a directory unless it exists, and syncs its parent to make the name durable. The parent of an existing empty
+/// directory is synced too, because its creator may have crashed before doing so.
 fn create(dir: &Path) -> io::Result<()> {
     if fs::read_dir(dir).is_ok_and(|mut inside| inside.next().is_some()) {
         return Ok(());
@@ -47,7 +47,7 @@ fn create(dir: &Path) -> io::Result<()> {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
         Err(_) => {}
         Ok(()) => {
-            // The bit comes from the folder above.
+            // The set-group-ID bit is inherited from the parent.
             let mode = fs::metadata(dir)?.permissions().mode();
             if mode & SET_GROUP_ID != 0 {
                 fs::set_permissions(dir, Permissions::from_mode(mode | GROUP_READS[0]))?;
@@ -55,7 +55,7 @@ fn create(dir: &Path) -> io::Result<()> {
         }
     }
     match File::open(above).and_then(|above| above.sync_all()) {
-        // Who may not read it can't sync it.
+        // Without read permission, the parent cannot be synced.
         Err(error) if error.kind() == io::ErrorKind::PermissionDenied => Ok(()),
         synced => synced,
     }
@@ -71,7 +71,7 @@ mod tests {
 
     // Promise secrets-stay-secret.
     #[test]
-    fn a_folder_is_closed_to_others_whether_it_is_new_or_was_there() {
+    fn new_and_existing_directories_are_made_private() {
         let top = tempfile::tempdir().unwrap();
         let new = top.path().join("a/b");
         create_private_dir(&new).unwrap();
@@ -83,7 +83,7 @@ mod tests {
 
     // Promise secrets-stay-secret.
     #[test]
-    fn a_folder_that_is_shared_with_a_group_stays_so() {
+    fn setgid_directory_keeps_group_access() {
         let volume = tempfile::tempdir().unwrap();
         fs::set_permissions(volume.path(), Permissions::from_mode(0o2775)).unwrap();
         create_private_dir(volume.path()).unwrap();

@@ -1,4 +1,4 @@
-//! The file system of the machine.
+//! The [`Disk`] implementation for the real file system.
 
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Write};
@@ -19,7 +19,7 @@ pub struct RealDisk {
 }
 
 impl RealDisk {
-    /// Files below `root`, which is made when the lock is taken.
+    /// Uses the files under `root`. The directory is created when the lock is taken.
     pub fn new(root: impl AsRef<Path>) -> Self {
         Self { root: root.as_ref().to_path_buf() }
     }
@@ -28,7 +28,7 @@ impl RealDisk {
         self.root.join(name)
     }
 
-    /// How a file is made that may be new.
+    /// Returns options that open a file for writing, and create it with private permissions if it is missing.
     fn making(&self) -> io::Result<OpenOptions> {
         let mut options = OpenOptions::new();
         options.create(true).write(true).mode(file_mode(&self.root)?);
@@ -36,27 +36,27 @@ impl RealDisk {
     }
 }
 
-/// Bytes that can still be written to the file system of a directory.
+/// Returns the free bytes of the file system that contains `dir`.
 pub(crate) fn free_bytes(dir: &Path) -> io::Result<u64> {
     let stat = rustix::fs::statvfs(dir)?;
     Ok(stat.f_bavail.saturating_mul(stat.f_frsize))
 }
 
-/// Bytes of the file system of a directory, taken or free, without what is kept from ordinary users.
+/// Returns the capacity in bytes of the file system that contains `dir`, excluding blocks reserved for root.
 ///
 /// # Errors
-/// There is no such directory.
+/// Fails if the directory does not exist.
 pub fn disk_bytes(dir: &Path) -> io::Result<u64> {
     let stat = rustix::fs::statvfs(dir)?;
     let usable = stat.f_blocks.saturating_sub(stat.f_bfree).saturating_add(stat.f_bavail);
     Ok(usable.saturating_mul(stat.f_frsize))
 }
 
-/// How long a file may wait for a descriptor.
+/// How long to retry opening a file while no file descriptor is available.
 const PATIENCE: Duration = Duration::from_secs(20);
 
-/// Opens a file as soon as the process has a descriptor for it: a rush of connections takes them all for a moment, and nothing was
-/// written yet.
+/// Opens a file, retrying while the process is out of file descriptors. A burst of connections can briefly use them
+/// all, and a retry is safe because nothing has been written yet.
 fn patiently(mut open: impl FnMut() -> io::Result<File>) -> io::Result<File> {
     let until = Instant::now() + PATIENCE;
     loop {
@@ -100,15 +100,16 @@ impl DiskFile for RealFile {
 }
 
 struct RealLock {
-    /// The kernel drops the lock with the descriptor.
+    /// The kernel releases the lock when the descriptor is closed.
     _file: File,
 }
 
 impl DiskLock for RealLock {}
 
-/// Has the kernel forget what it cached of a file, and cache it page by page from now on. What was zeroed or read in long
-/// runs is cached in folios of up to megabytes, and a write of a few kilobytes would then dirty, and be charged for, a
-/// whole folio: a thousand times its size, as measured on Linux 6.18.
+/// Evicts a file from the page cache, and makes the kernel cache it in single pages from now on.
+///
+/// Data that was zeroed or read sequentially is cached in folios of up to several megabytes. A write of a few kilobytes
+/// would then dirty, and be charged for, an entire folio: a thousand times its size, as measured on Linux 6.18.
 fn cache_by_page(file: &File) -> io::Result<()> {
     use rustix::fs::{Advice, fadvise};
     fadvise(file, 0, None, Advice::DontNeed)?;
@@ -204,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_file_waits_for_a_descriptor_and_for_nothing_else() {
+    fn open_retries_only_when_out_of_descriptors() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
         let mut errors = vec![24, 23, 24];

@@ -1,4 +1,4 @@
-//! A simulated disk in memory that loses, tears and corrupts writes as real ones do, driven by a seed.
+//! An in-memory disk that loses, tears and corrupts writes like a real disk, deterministically from a seed.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -9,17 +9,18 @@ use bytes::Bytes;
 
 use super::{Disk, DiskFile, DiskLock};
 
-/// What a crash keeps or loses as a whole: devices write sectors atomically, not batches.
+/// The unit that a crash keeps or loses. Devices write single sectors atomically, but not whole batches.
 const SECTOR: usize = 512;
 
-/// Faults to come.
+/// Faults to inject.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SimDiskFaults {
-    /// The write after this many more fails with EIO, having written some of its sectors.
+    /// After this many successful writes, the next write fails with EIO, having written only some of its sectors.
     pub write_error_after: Option<u64>,
-    /// The sync after this many more fails with EIO; which writes became durable is drawn, later syncs succeed.
+    /// After this many successful syncs, the next sync fails with EIO and makes a random subset of the writes durable.
+    /// Later syncs succeed.
     pub sync_error_after: Option<u64>,
-    /// Bytes the disk holds; more is ENOSPC.
+    /// The disk's capacity in bytes. Exceeding it fails with ENOSPC.
     pub capacity: Option<u64>,
 }
 
@@ -37,15 +38,15 @@ struct Inner {
     durable_names: BTreeMap<String, u64>,
     next_file: u64,
     locked: bool,
-    /// Grows with every crash; handles of an earlier life are dead.
+    /// Incremented by every crash or kill, which invalidates the handles opened before.
     life: u64,
     dice: u64,
     faults: SimDiskFaults,
-    /// Injected EIOs that were returned in this life.
+    /// The number of injected EIOs returned since the last crash or kill.
     struck: u64,
 }
 
-/// A deterministic disk. Clones share it, as two processes would.
+/// A deterministic in-memory disk. Clones share its files, as two processes would.
 #[derive(Clone)]
 pub struct SimDisk {
     inner: Arc<Mutex<Inner>>,
@@ -56,7 +57,7 @@ fn eio() -> io::Error {
 }
 
 impl Inner {
-    /// splitmix64.
+    /// Returns the next random number (splitmix64).
     fn roll(&mut self) -> u64 {
         self.dice = self.dice.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.dice;
@@ -75,7 +76,7 @@ impl Inner {
         self.names.values().filter_map(|id| self.files.get(id)).map(|f| f.live.len() as u64).sum()
     }
 
-    /// Each sector that was not synced becomes durable or is lost, by the dice.
+    /// Decides randomly for each unsynced sector of a file whether it becomes durable or is lost.
     fn settle(&mut self, id: u64) {
         let dirty = std::mem::take(&mut self.files.get_mut(&id).expect("file exists").dirty);
         for sector in dirty {
@@ -101,7 +102,7 @@ impl Inner {
     }
 }
 
-/// Counts a planned fault down; true when it strikes.
+/// Counts down to a planned fault, and returns whether it fires now.
 fn strikes(plan: &mut Option<u64>) -> bool {
     match plan {
         Some(0) => {
@@ -117,7 +118,7 @@ fn strikes(plan: &mut Option<u64>) -> bool {
 }
 
 impl SimDisk {
-    /// An empty disk whose faults are drawn from `seed`.
+    /// Creates an empty disk whose random faults are derived from `seed`.
     pub fn new(seed: u64) -> Self {
         let inner = Inner {
             files: BTreeMap::new(),
@@ -137,23 +138,23 @@ impl SimDisk {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Plans faults, in place of those planned before.
+    /// Replaces the planned faults.
     pub fn set_faults(&self, faults: SimDiskFaults) {
         self.inner().faults = faults;
     }
 
-    /// Injected EIOs that were returned since the last crash or kill.
+    /// Returns the number of injected EIOs since the last crash or kill.
     pub fn struck(&self) -> u64 {
         self.inner().struck
     }
 
-    /// Bytes of all files.
+    /// Returns the total size of all files.
     pub fn used_bytes(&self) -> u64 {
         self.inner().used()
     }
 
-    /// Cuts the power: unsynced sectors are kept or lost by the dice, unsynced names are lost, handles are dead,
-    /// the lock is free.
+    /// Simulates a power failure. Unsynced sectors are kept or lost at random, unsynced names are lost, open handles
+    /// become invalid, and the lock is released.
     pub fn crash(&self) {
         let mut inner = self.inner();
         let ids: Vec<u64> = inner.files.keys().copied().collect();
@@ -169,12 +170,12 @@ impl SimDisk {
         inner.faults = SimDiskFaults { capacity: inner.faults.capacity, ..SimDiskFaults::default() };
     }
 
-    /// Kills the process without a power cut: the page cache survives, handles are dead, the lock is free.
+    /// Simulates killing the process. The page cache survives, open handles become invalid, and the lock is released.
     pub fn kill(&self) {
         self.inner().end_life();
     }
 
-    /// The disk as a snapshot of its volume has it: all that is there now, and nobody who has it open.
+    /// Copies the disk like a volume snapshot. The copy has the current content, but no open handles and no lock.
     pub fn copy(&self) -> Self {
         let inner = self.inner();
         let copied = Inner {
@@ -196,7 +197,7 @@ impl SimDisk {
         self.edit(name, |bytes| bytes[offset] ^= 1 << bit);
     }
 
-    /// Changes a file behind the store's back, durably.
+    /// Durably modifies a file, bypassing the store.
     pub fn edit(&self, name: &str, change: impl FnOnce(&mut Vec<u8>)) {
         let mut inner = self.inner();
         let id = inner.names[name];
@@ -206,7 +207,7 @@ impl SimDisk {
         file.dirty.clear();
     }
 
-    /// Names of all files.
+    /// Returns the names of all files.
     pub fn names(&self) -> Vec<String> {
         self.inner().names.keys().cloned().collect()
     }

@@ -1,5 +1,5 @@
-//! Fills new files with zeros, bypassing the page cache: data that is never read need not be copied there, and that
-//! takes a quarter of the CPU time.
+//! Fills new files with zeros, bypassing the page cache. The zeros are never read, and not copying them into the cache
+//! reduces the CPU time to a quarter.
 
 use std::fs::File;
 use std::io;
@@ -12,14 +12,14 @@ use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 /// Zeros are written and synced in pieces of this many bytes, so that other syncs on the device are not held up.
 const PIECE: usize = 1 << 20;
 
-/// A large page of memory: the kernel hands one to the device, instead of hundreds of small ones.
+/// The size of a huge page. The kernel can pass one huge page to the device instead of hundreds of small pages.
 const LARGE_PAGE: usize = 2 << 20;
 
-/// Writes and syncs `len` zeros from the file's beginning on. After each piece `rest` is told how long it took.
+/// Writes and syncs `len` zeros from the start of the file. After each piece, calls `throttle` with the time it took.
 pub(super) fn fill(file: &File, len: u64, rest: &dyn Fn(Duration)) -> io::Result<()> {
-    // Twice as long, as it has a large page wherever it begins. It is never written to, so it takes no memory.
+    // Map twice the size, so that the mapping contains an aligned huge page. It is never written, so it uses no memory.
     let memory = MmapMut::map_anon(2 * LARGE_PAGE)?;
-    // Where there are no large pages it works with small ones.
+    // If huge pages are unavailable, normal pages work too.
     let _ = memory.advise(Advice::HugePage);
     let zeros = &memory[memory.as_ptr().align_offset(LARGE_PAGE)..][..PIECE];
 
@@ -29,7 +29,7 @@ pub(super) fn fill(file: &File, len: u64, rest: &dyn Fn(Duration)) -> io::Result
     while at < len {
         let (piece, begun) = (&zeros[..PIECE.min((len - at) as usize)], Instant::now());
         match file.write_all_at(piece, at) {
-            // The file system takes no such write, or not of this length.
+            // The file system does not support direct writes, or not of this length.
             Err(error) if direct && error.kind() == io::ErrorKind::InvalidInput => {
                 fcntl_setfl(file, flags)?;
                 direct = false;
@@ -49,8 +49,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_of_any_length_are_filled() {
-        // On a disk, and in memory, where some kernels know no way past the cache.
+    fn fill_zeroes_files_of_any_length() {
+        // Test on a disk and on tmpfs, where some kernels do not support direct I/O.
         for dir in [std::env::current_dir().unwrap(), "/dev/shm".into()] {
             for len in [0, 100, 4096, PIECE as u64, 2 * PIECE as u64 + 4096 + 1] {
                 let file = tempfile::tempfile_in(&dir).unwrap();

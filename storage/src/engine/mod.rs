@@ -1,6 +1,6 @@
-//! The seam under the tables: ordered keys, atomic batches, a flush, pinned views.
+//! The key-value engine under the tables: ordered keys, atomic batches, flushes and point-in-time views.
 //!
-//! Two engines pass one shared model suite with crashes: [`RocksEngine`] and [`SimEngine`].
+//! [`RocksEngine`] and [`SimEngine`] both pass the same model tests, which include crashes.
 
 mod pinned;
 mod reclaim;
@@ -12,25 +12,25 @@ use bytes::Bytes;
 pub use rocks::{RocksEngine, RocksOptions};
 pub use sim::SimEngine;
 
-/// A failure of the engine: nothing is known about the write or read it was returned for.
+/// An engine failure. The outcome of the failed read or write is unknown.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct EngineError(pub String);
 
-/// One step of a batch. Keys and values of a batch may share memory.
+/// One operation of a batch. The keys and values of a batch may share memory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WriteOp {
     /// Sets a key.
     Put(Bytes, Bytes),
     /// Removes a key.
     Delete(Bytes),
-    /// Drops all keys from the first (included) to the second (excluded) for good: none of them is written again, nor read, but by
-    /// views that are older. A scan may meet rows of the range until their space is given back.
+    /// Permanently drops the keys from the first (inclusive) to the second (exclusive). The range must never be written
+    /// or read again, except through older views. A scan may still return its rows until their space is reclaimed.
     DeleteRange(Bytes, Bytes),
 }
 
 impl WriteOp {
-    /// The key, or the first of the range.
+    /// Returns the key, or the first key of the range.
     pub fn key(&self) -> &[u8] {
         match self {
             Self::Put(key, _) | Self::Delete(key) | Self::DeleteRange(key, _) => key,
@@ -38,92 +38,81 @@ impl WriteOp {
     }
 }
 
-/// Steps that take effect together or not at all, in order.
+/// Operations that are applied atomically and in order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct WriteBatch {
-    /// The steps.
     pub ops: Vec<WriteOp>,
 }
 
-/// Called with each key and value of a scan; `false` stops it.
+/// A callback for each key and value of a scan. Returning `false` stops the scan.
 pub type Visit<'a> = dyn FnMut(&[u8], &[u8]) -> bool + 'a;
 
-/// Values of so many bytes may stand in files of their own: blocks of entries and of leaf hashes, but no row that changes often.
+/// Values of at least this size may be stored in separate blob files. That covers blocks of entries and of leaf hashes,
+/// but no row that changes often.
 pub(crate) const LONG_BYTES: usize = 1_024;
 
-/// What can be read at one moment.
+/// Read access to the engine's keys.
 pub trait View: Send + Sync {
-    /// The value of `key`.
+    /// Returns the value of `key`.
     ///
     /// # Errors
-    /// The engine failed, or the block that may hold the key is damaged.
+    /// Fails if the engine fails, or if the block that may hold the key is corrupt.
     fn get(&self, key: &[u8]) -> Result<Option<Bytes>, EngineError>;
 
-    /// Visits keys from `from` (included) to `to` (excluded), ascending, or descending if `reverse`.
+    /// Visits the keys from `from` (inclusive) to `to` (exclusive) in ascending order, or descending if `reverse`.
     ///
     /// # Errors
-    /// As for [`get`](Self::get); the rows visited before are valid, but not all there are.
+    /// As for [`get`](Self::get). The rows visited before the error are valid, but incomplete.
     fn scan(&self, from: &[u8], to: &[u8], reverse: bool, visit: &mut Visit<'_>) -> Result<(), EngineError>;
 }
 
-/// Ordered keys with atomic batches. Writes are lost in a crash until a flush covers them; what a crash leaves is
-/// a prefix of the batches that were written, at least up to the last flush.
+/// An ordered key-value store with atomic batches. A crash may lose unflushed writes. It always leaves a prefix of the
+/// written batches, which reaches at least to the last flush.
 pub trait Engine: View + 'static {
-    /// Applies a batch atomically. Not durable until [`flush`](Self::flush).
+    /// Applies a batch atomically. The batch is not durable until [`flush`](Self::flush).
     ///
     /// # Errors
-    /// The engine failed; it is unknown whether the batch took effect.
+    /// Fails if the engine fails. It is then unknown whether the batch took effect.
     fn write(&self, batch: WriteBatch) -> Result<(), EngineError>;
 
-    /// Makes every batch that was written before the call durable. Blocks.
+    /// Makes all earlier batches durable. Blocks.
     ///
     /// # Errors
-    /// The engine failed; nothing is known to be durable that was not before.
+    /// Fails if the engine fails. No further batch may then be assumed to be durable.
     fn flush(&self) -> Result<(), EngineError>;
 
-    /// Begins to give back what rows that were deleted or dropped take on the disk, as far as it is due; the work is done beside.
-    /// Call it now and then.
-    ///
-    /// # Errors
-    /// The engine failed.
+    /// Starts reclaiming the disk space of deleted and dropped rows in the background, if that is due. Call it
+    /// periodically.
     fn tidy(&self) -> Result<(), EngineError> {
         Ok(())
     }
 
-    /// Has the disk forget what the rows between these keys were before now; with `long` also long values that no row has any more,
-    /// which may stand beside others in files of their own. The work is done beside, by [`tidy`](Self::tidy).
-    ///
-    /// # Errors
-    /// The engine failed.
+    /// Schedules the removal of old versions of the rows in these key ranges from the disk. With `include_blobs`, also
+    /// removes unreferenced values from the blob files. [`reclaim_space`](Self::reclaim_space) does the work in the
+    /// background.
     fn forget(&self, _ranges: Vec<(Bytes, Bytes)>, _long: bool) -> Result<(), EngineError> {
         Ok(())
     }
 
-    /// Whether that is done.
-    ///
-    /// # Errors
-    /// The engine failed.
+    /// Returns whether all work scheduled by [`scrub`](Self::scrub) has finished.
     fn has_forgotten(&self) -> Result<bool, EngineError> {
         Ok(true)
     }
 
-    /// Asks whether what the engine does beside failed, which else the next write would tell, and has it wait while the disk lacks the
-    /// room for it. Call it twice a second.
+    /// Checks whether a background flush or compaction has failed, which otherwise only the next write would report.
+    /// Also pauses compactions while disk space is too low for them. Call it twice a second.
     ///
     /// # Errors
-    /// Something did: nothing more may be written.
+    /// Fails if background work has failed. Nothing may be written after that.
     fn watch(&self) -> Result<(), EngineError> {
         Ok(())
     }
 
-    /// Bytes that the rows take on the disk, dead ones included.
-    ///
-    /// # Errors
-    /// The engine failed.
+    /// Returns the disk space used by rows, including deleted rows, in bytes.
     fn bytes(&self) -> Result<u64, EngineError> {
         Ok(0)
     }
 
-    /// A view that later writes do not change.
+    /// Returns a point-in-time view, which later writes do not change.
     fn view(&self) -> Box<dyn View>;
 }

@@ -9,10 +9,10 @@ use rocksdb::{DB, Snapshot};
 use super::rocks::{bounded, failed, visit_all};
 use super::{EngineError, View, Visit};
 
-/// A pinned view. The snapshot must go before the database it borrows from.
+/// A point-in-time view. The snapshot must be dropped before the database that it borrows from.
 pub(super) struct Pinned {
     snapshot: ManuallyDrop<Snapshot<'static>>,
-    /// Keeps what `snapshot` borrows.
+    /// Keeps the database alive while `snapshot` borrows it.
     _db: Arc<DB>,
 }
 
@@ -45,7 +45,7 @@ impl View for Pinned {
             return Ok(());
         }
         let mut read = bounded(from, to);
-        // Views are read once from end to end, for snapshots: that must not drive out what people read.
+        // A view is scanned once from end to end, to send a snapshot. That must not evict the blocks that users read.
         read.fill_cache(false);
         visit_all(self.snapshot.raw_iterator_opt(read), reverse, visit)
     }

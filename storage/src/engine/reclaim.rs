@@ -1,12 +1,12 @@
-//! Reclaims the disk space of dropped key ranges, even when nothing is written any more.
+//! Reclaims the disk space of dropped key ranges, even when there are no further writes.
 //!
-//! RocksDB compacts by what is written: a range that was deleted takes its space until enough new rows come along, and a value in a
-//! blob file counts as dead only once its key was compacted. So dropped ranges are compacted from here, one after the other. Blob
-//! files hold values of all shards, and go once nothing in them lives: while little else is written, what lives in the oldest
-//! ones is written anew, piece by piece.
+//! RocksDB compacts only in response to writes. A deleted range keeps its space until enough new rows arrive, and a
+//! value in a blob file counts as garbage only once its key has been compacted. This module therefore compacts dropped
+//! ranges explicitly, one at a time. A blob file holds values of all shards, and is deleted once none of them is live.
+//! While the write rate is low, the live values of the oldest blob files are rewritten piece by piece.
 //!
-//! What was erased must go in any case, and soon: then the range is compacted likewise, and if the value was a long one, all blob
-//! files of that time are written anew, however busy the node is.
+//! Erased data must leave the disk promptly. Its range is compacted in the same way. If the value was in a blob file,
+//! all blob files that existed at that time are rewritten, however busy the node is.
 
 use std::collections::VecDeque;
 use std::io;
@@ -23,31 +23,33 @@ use super::EngineError;
 use super::rocks::{failed, property};
 use crate::disk::free_bytes;
 
-/// The share of dead bytes in blob files from which on they are written anew without those, however busy the node is. A third: what
-/// is written anew for a dead byte is two that live.
+/// The fraction of garbage at which blob files are rewritten, however busy the node is. At a third, reclaiming one byte
+/// of garbage rewrites two live bytes.
 pub(super) const DEAD_SHARE: f64 = 1.0 / 3.0;
 
-/// The option that says which share of the blob files, from the oldest on, compactions write anew: whatever they come across of
-/// these, dead bytes or none. So it is 0 unless there is much to give back: entries stay for years.
+/// The RocksDB option that sets which fraction of the blob files, oldest first, compactions rewrite. They do so even
+/// without garbage, and entries stay for years, so the option is 0 unless there is much space to reclaim.
 const REWRITTEN: &str = "blob_garbage_collection_age_cutoff";
 
-/// A file that says that dropped rows still take space, and which ranges are not compacted yet: a start goes on with them.
+/// A marker file that exists while dropped rows still use space. It lists the ranges that are not compacted yet, so
+/// that the work resumes after a restart.
 const MARK: &str = "DROPPED";
 
-/// Rows written in a second from which on a node is busy: what is dead in its blob files waits, up to [`DEAD_SHARE`].
+/// The write rate, in rows per second, above which a node is busy. A busy node leaves garbage in its blob files until
+/// it reaches [`GARBAGE_FRACTION`].
 const BUSY: f64 = 1_000.0;
 
-/// A range that was dropped.
+/// A dropped key range.
 #[derive(Clone)]
 struct Range {
     from: Bytes,
-    /// The first key behind it.
+    /// The first key after the range.
     to: Bytes,
-    /// The engine's sequence number then: views that are older still see the range.
+    /// The engine's sequence number when the range was dropped. Older views still see the range.
     dropped: u64,
 }
 
-/// Gives space back on a thread of its own, one range or piece at a time.
+/// Reclaims space on a dedicated thread, one range or piece at a time.
 pub(super) struct Reclaim {
     work: Arc<Work>,
     thread: Mutex<Option<JoinHandle<Result<(), EngineError>>>>,
@@ -56,24 +58,24 @@ pub(super) struct Reclaim {
 struct Work {
     db: Arc<DB>,
     dir: PathBuf,
-    /// Dead bytes in blob files that nothing is done about.
+    /// Blob file garbage below this many bytes is not reclaimed.
     dead_bytes: u64,
-    /// Free bytes of the disk that are left to others.
+    /// The free disk space, in bytes, that reclaiming must not use.
     reserve_bytes: u64,
-    /// Ranges whose rows may still take space.
+    /// Dropped ranges whose rows may still use space.
     dropped: Mutex<VecDeque<Range>>,
-    /// Something was erased from the blob files up to this number, when the engine had this sequence number.
+    /// The newest blob file that may hold erased data, and the engine's sequence number when the scrub was requested.
     erased: Mutex<Option<(u64, u64)>>,
-    /// What [`REWRITTEN`] is set to.
+    /// The current value of the option [`AGE_CUTOFF_OPTION`].
     rewritten: Mutex<f64>,
-    /// The share of the blob files that was written anew since the mark was made.
+    /// The fraction of the blob files that has been rewritten since the last dropped range was compacted.
     done: Mutex<f64>,
-    /// Up to which row the engine was written to when somebody last asked whether it is busy.
+    /// The engine's sequence number and the time at the last call of `is_busy`.
     asked: Mutex<(u64, Instant)>,
     stop: AtomicBool,
 }
 
-/// Each range's first key and the first one behind it, each after its length.
+/// Encodes the start and end key of each range, each prefixed with its length.
 fn write_ranges(ranges: &VecDeque<Range>) -> Vec<u8> {
     let mut out = Vec::new();
     for key in ranges.iter().flat_map(|range| [&range.from, &range.to]) {
@@ -83,7 +85,8 @@ fn write_ranges(ranges: &VecDeque<Range>) -> Vec<u8> {
     out
 }
 
-/// Reads what `write_ranges` wrote, up to where a crash has cut it. No view is as old as what a start finds.
+/// Decodes the output of `write_ranges`, ignoring a tail that a crash truncated. The sequence numbers are 0, because no
+/// view survives a restart.
 fn read_ranges(mut bytes: &[u8]) -> VecDeque<Range> {
     let mut key = || {
         let (len, rest) = bytes.split_first()?;
@@ -117,15 +120,16 @@ impl Reclaim {
         Self { work: Arc::new(work), thread: Mutex::default() }
     }
 
-    /// To be told of each range that was dropped, once it is written.
+    /// Queues a dropped range for compaction. Call it after the deletion has been written.
     pub(super) fn dropped(&self, from: Bytes, to: Bytes) {
         let dropped = self.work.db.latest_sequence_number();
         locked(&self.work.dropped).push_back(Range { from, to, dropped });
-        // Where it can't be kept, only a stop before its turn costs its space, until its neighbours are written.
+        // If the marker cannot be saved and the node stops early, the space is merely reclaimed later, when
+        // neighbouring keys are compacted.
         let _ = self.work.keep();
     }
 
-    /// See [`Engine::forget`](super::Engine::forget).
+    /// See [`Engine::scrub`](super::Engine::scrub).
     pub(super) fn forget(&self, ranges: Vec<(Bytes, Bytes)>, long: bool) -> Result<(), EngineError> {
         ranges.into_iter().for_each(|(from, to)| self.dropped(from, to));
         if let Some(newest) = self.work.blob_files()?.into_iter().max().filter(|_| long) {
@@ -134,20 +138,20 @@ impl Reclaim {
         Ok(())
     }
 
-    /// See [`Engine::has_forgotten`](super::Engine::has_forgotten).
+    /// See [`Engine::is_scrub_done`](super::Engine::is_scrub_done).
     pub(super) fn has_forgotten(&self) -> Result<bool, EngineError> {
         let work = &self.work;
         Ok(locked(&work.dropped).is_empty() && work.erased_files()? == 0)
     }
 
-    /// Begins what is due, unless something is under way.
+    /// Starts the background thread if work is due and the thread is not already running.
     pub(super) fn go_on(&self) -> Result<(), EngineError> {
         let mut thread = locked(&self.thread);
         if thread.as_ref().is_some_and(|thread| !thread.is_finished()) {
             return Ok(());
         }
         if let Some(ended) = thread.take() {
-            // A panic there was reported by the thread itself.
+            // If the thread panicked, it has already reported the panic.
             ended.join().unwrap_or(Ok(()))?;
         }
         let work = &self.work;
@@ -166,23 +170,23 @@ impl Reclaim {
 }
 
 impl Drop for Reclaim {
-    /// The thread holds the database: who opens it next must not find it in use.
+    /// Joins the thread, which holds the database open and would prevent reopening it.
     fn drop(&mut self) {
         self.work.stop.store(true, Ordering::Relaxed);
         let Some(thread) = locked(&self.thread).take() else { return };
         if !thread.is_finished() {
             self.work.db.cancel_all_background_work(false);
         }
-        // What failed is no matter any more.
+        // Errors no longer matter at shutdown.
         let _ = thread.join();
     }
 }
 
-/// Dead bytes in blob files, as far as keys were compacted.
+/// The property for the garbage bytes in blob files. It counts only values whose keys have been compacted.
 const DEAD: &str = "rocksdb.live-blob-file-garbage-size";
-/// Bytes of blob files.
+/// The property for the total size of the blob files.
 const BLOBS: &str = "rocksdb.live-blob-file-size";
-/// How many there are.
+/// The property for the number of blob files.
 const BLOB_FILES: &str = "rocksdb.num-blob-files";
 
 impl Work {
@@ -190,7 +194,8 @@ impl Work {
         let waiting = locked(&self.dropped).len();
         let mut compacted = waiting == 0;
         for _ in 0..waiting {
-            // It stays among the dropped ones, and in the mark, until it is compacted; only this thread takes any away.
+            // The range stays in the queue and in the marker file until it is compacted. Only this thread removes
+            // ranges.
             let Some(range) = locked(&self.dropped).front().cloned() else { break };
             let done = !self.stops() && self.compact(&range)?;
             let mut dropped = locked(&self.dropped);
@@ -205,7 +210,7 @@ impl Work {
         if self.erased_files()? > 0 && !self.stops() {
             return self.rewrite_erased();
         }
-        // While a view holds all that was dropped, nothing new is dead.
+        // If views prevented every compaction, there is no new garbage in the blob files.
         if compacted && self.is_marked() && !self.stops() && !self.is_busy() { self.rewrite_oldest() } else { Ok(()) }
     }
 
@@ -213,13 +218,14 @@ impl Work {
         self.stop.load(Ordering::Relaxed)
     }
 
-    /// Whether there is a view from before the engine had this sequence number.
+    /// Returns whether a view older than this sequence number exists.
     fn is_seen(&self, sequence: u64) -> Result<bool, EngineError> {
         let oldest_view = property(&self.db, "rocksdb.oldest-snapshot-sequence")?;
         Ok(oldest_view != 0 && oldest_view < sequence)
     }
 
-    /// Compacts a range that was dropped. False: an older view still sees it, or there is no room for that; another time.
+    /// Compacts a dropped range. Returns `false` if that must be retried later, because an older view still sees the
+    /// range, disk space is too low, or the thread is stopping.
     fn compact(&self, range: &Range) -> Result<bool, EngineError> {
         if self.is_seen(range.dropped)? {
             return Ok(false);
@@ -230,13 +236,14 @@ impl Work {
         }
         self.mark()?;
         let mut options = CompactOptions::default();
-        // The deletion may have come to the last level while a view kept the rows.
+        // The tombstone may have reached the last level while a view kept the rows alive.
         options.set_bottommost_level_compaction(BottommostLevelCompaction::ForceOptimized);
         self.db.compact_range_opt(Some(&range.from), Some(&range.to), &options);
         Ok(!self.stops())
     }
 
-    /// Writes what lives in the oldest blob files anew, as many of them as there is room for: they go when all is done.
+    /// Rewrites the live values of as many of the oldest blob files as disk space allows. RocksDB deletes those files
+    /// only when the pass has finished.
     fn rewrite_oldest(&self) -> Result<(), EngineError> {
         if property(&self.db, DEAD)? < self.dead_bytes {
             return self.unmark();
@@ -244,33 +251,34 @@ impl Work {
         let Some(share) = self.rewrite(|| self.is_busy())? else { return Ok(()) };
         let mut done = locked(&self.done);
         *done += share;
-        // Once around: what is dead now died since, or is still seen by a view.
+        // After one full cycle, any remaining garbage is new or still visible to a view.
         if *done >= 1.0 { self.unmark() } else { Ok(()) }
     }
 
-    /// Writes what lives in the blob files anew from which something was erased: what was erased goes with them.
+    /// Rewrites the live values of the blob files that may hold erased data, so that those files are deleted.
     fn rewrite_erased(&self) -> Result<(), EngineError> {
         let Some((_, sequence)) = *locked(&self.erased) else { return Ok(()) };
         let mut left = self.erased_files()?;
-        // Where there is little room, the oldest ones go first.
+        // With little disk space, this takes several passes, oldest files first.
         while left > 0 && !self.is_seen(sequence)? && self.rewrite(|| false)?.is_some() {
             let before = std::mem::replace(&mut left, self.erased_files()?);
             if left >= before {
-                // Something else holds them: another time.
+                // Something else still references the files. Retry later.
                 break;
             }
         }
         Ok(())
     }
 
-    /// Writes anew what lives in as many of the oldest blob files as there is room for, unless it is to give up; their share of all.
+    /// Rewrites the live values of as many of the oldest blob files as disk space allows. Returns their fraction of all
+    /// blob files, or `None` if none fits or the pass was aborted.
     fn rewrite(&self, gives_up: impl Fn() -> bool) -> Result<Option<f64>, EngineError> {
         let (bytes, files) = (property(&self.db, BLOBS)?, property(&self.db, BLOB_FILES)?);
         let (spare, one) = (self.spare()?, bytes / files.max(1));
         if spare < one || files == 0 {
             return Ok(None);
         }
-        // Half of the room is left to others, but one file goes at a time wherever it fits.
+        // Use at most half of the spare space, but rewrite at least one file if it fits.
         let count = (spare / 2 / one.max(1)).clamp(1, files);
         let share = if count == files { 1.0 } else { (count as f64 + 0.5) / files as f64 };
         self.rewrite_met(share)?;
@@ -287,7 +295,7 @@ impl Work {
         Ok(Some(share))
     }
 
-    /// The numbers of the blob files.
+    /// Returns the file numbers of all blob files.
     fn blob_files(&self) -> Result<Vec<u64>, EngineError> {
         let files = std::fs::read_dir(&self.dir).map_err(|error| unusable(&error))?;
         let number = |file: io::Result<std::fs::DirEntry>| {
@@ -297,7 +305,7 @@ impl Work {
         Ok(files.filter_map(number).collect())
     }
 
-    /// How many blob files are left from which something was erased. Once there are none, that is forgotten, too.
+    /// Returns the number of blob files that may still hold erased data. Clears `erased` once there are none.
     fn erased_files(&self) -> Result<usize, EngineError> {
         let mut erased = locked(&self.erased);
         let Some((newest, _)) = *erased else { return Ok(0) };
@@ -308,7 +316,7 @@ impl Work {
         Ok(left)
     }
 
-    /// Has compactions write anew what they come across of this share of the blob files.
+    /// Sets the fraction of the blob files, oldest first, whose values compactions rewrite.
     fn rewrite_met(&self, share: f64) -> Result<(), EngineError> {
         let mut rewritten = locked(&self.rewritten);
         if *rewritten != share {
@@ -319,14 +327,14 @@ impl Work {
         Ok(())
     }
 
-    /// Whether rows come in quickly, since it was asked last.
+    /// Returns whether the write rate since the last call exceeds [`BUSY_ROWS_PER_SECOND`].
     fn is_busy(&self) -> bool {
         let now = (self.db.latest_sequence_number(), Instant::now());
         let then = std::mem::replace(&mut *locked(&self.asked), now);
         (now.0 - then.0) as f64 > BUSY * (now.1 - then.1).as_secs_f64()
     }
 
-    /// Bytes of the disk that may be written before any are given back.
+    /// Returns the free disk space above the reserve, in bytes.
     fn spare(&self) -> Result<u64, EngineError> {
         let free = free_bytes(&self.dir).map_err(|error| unusable(&error))?;
         Ok(free.saturating_sub(self.reserve_bytes))
@@ -341,7 +349,7 @@ impl Work {
         self.keep()
     }
 
-    /// Writes the mark, with the ranges that are not compacted yet.
+    /// Writes the marker file with the ranges that are not compacted yet.
     fn keep(&self) -> Result<(), EngineError> {
         std::fs::write(self.dir.join(MARK), write_ranges(&locked(&self.dropped))).map_err(|error| unusable(&error))
     }
@@ -358,8 +366,8 @@ fn unusable(error: &io::Error) -> EngineError {
     EngineError(format!("cannot use the state directory: {error}"))
 }
 
-/// What compacting a range that was dropped writes, at most, before it gives anything back: the files of the first level, and those of
-/// the others that have rows beside the range.
+/// Returns an upper bound on the bytes that compacting a dropped range writes before it frees any space. Counts all
+/// level 0 files, and those affected files of other levels that have rows outside the range.
 fn written_for(files: &[LiveFile], from: &[u8], to: &[u8]) -> u64 {
     let beside = |file: &&LiveFile| {
         let (first, last) =
@@ -375,11 +383,10 @@ fn written_for(files: &[LiveFile], from: &[u8], to: &[u8]) -> u64 {
     files.iter().filter(beside).filter(met).map(|file| file.size as u64).sum()
 }
 
-/// The first and the last key of a piece; none: all from the first key on, or up to the last.
+/// The first and last key of a piece of the key space. `None` means unbounded.
 type Piece = (Option<Vec<u8>>, Option<Vec<u8>>);
 
-/// All keys, in pieces of about a file of the last level each. Files of the first level
-/// are compacted together.
+/// Splits the key space into pieces of about one last-level file each. Level 0 files are compacted together.
 fn pieces(files: Vec<LiveFile>) -> Vec<Piece> {
     let last = files.iter().map(|file| file.level).max().filter(|level| *level > 0);
     let mut ends: Vec<Vec<u8>> =
@@ -389,7 +396,7 @@ fn pieces(files: Vec<LiveFile>) -> Vec<Piece> {
     let mut pieces = Vec::with_capacity(ends.len() + 1);
     let mut from = None;
     for end in ends {
-        // The first key behind the piece.
+        // The first key after this piece.
         let next = [&end[..], &[0]].concat();
         pieces.push((from.replace(next), Some(end)));
     }
@@ -409,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_cover_all_keys_and_meet_nowhere() {
+    fn pieces_cover_key_space_without_overlap() {
         let files = vec![file(6, "n", "z", 1), file(5, "a", "z", 1), file(6, "a", "f", 1), file(6, "g", "m", 1)];
         let text = |key: Option<Vec<u8>>| key.map(|key| String::from_utf8(key).unwrap());
         let pieces: Vec<_> = pieces(files).into_iter().map(|(from, to)| (text(from), text(to))).collect();
@@ -420,12 +427,12 @@ mod tests {
     }
 
     #[test]
-    fn a_compaction_needs_room_for_what_lives_beside_the_range() {
+    fn compaction_estimate_counts_files_with_rows_outside_range() {
         let files = [file(6, "a", "f", 1), file(6, "g", "h", 10), file(6, "h1", "z", 100)];
-        assert_eq!(written_for(&files, b"g", b"h0"), 0, "it only gives back");
+        assert_eq!(written_for(&files, b"g", b"h0"), 0, "a fully dropped file is not rewritten");
         assert_eq!(written_for(&files, b"e", b"h0"), 1);
         assert_eq!(written_for(&files, b"e", b"i"), 101);
         let flushed = [&files[..], &[file(0, "a", "z", 1_000)]].concat();
-        assert_eq!(written_for(&flushed, b"g", b"h0"), 1_101, "what was flushed is compacted with all that it meets");
+        assert_eq!(written_for(&flushed, b"g", b"h0"), 1_101, "a level 0 file is compacted with the next level");
     }
 }

@@ -1,4 +1,5 @@
-//! RocksDB: one column family, no write-ahead log (the node's log is that), bounded memory.
+//! The RocksDB engine. It has one column family and bounded memory, and needs no write-ahead log because the node's log
+//! serves that purpose.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -18,26 +19,28 @@ use crate::disk::{create_private_dir, free_bytes};
 use crate::error::OpenError;
 use crate::options::CheckState;
 
-/// Memory and files of the engine. Memory is bounded by `write_buffer_bytes * write_buffers + block_cache_bytes`
-/// and about 10 KiB per open file. In the cache each open file has another 20 KiB for good, the tops of its index and filter: 10 MiB at
-/// most, however much there is on the disk. Some ten files that have just been flushed have all of theirs there, a MiB each.
+/// Memory and file limits of the engine.
+///
+/// Memory is bounded by `write_buffer_bytes * write_buffers + block_cache_bytes`, plus about 10 KiB per open file. Each
+/// open file also pins 20 KiB in the block cache for the top levels of its index and filter, which is at most 10 MiB
+/// regardless of the data size. About ten freshly flushed files pin their entire index and filter, 1 MiB each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RocksOptions {
-    /// Bytes of one memtable.
+    /// The size of one memtable.
     pub write_buffer_bytes: usize,
-    /// Memtables, the ones being flushed included.
+    /// The maximum number of memtables, including those being flushed.
     pub write_buffers: i32,
-    /// Bytes of cached blocks, indexes and filters included.
+    /// The size of the block cache, which also holds indexes and filters.
     pub block_cache_bytes: usize,
-    /// Open table files.
+    /// The maximum number of open table files.
     pub max_open_files: i32,
     /// Bloom filter bits per key.
     pub bloom_bits: u32,
     /// Background threads for flushes and compactions.
     pub background_jobs: i32,
-    /// Dead bytes in blob files that nothing is done about.
+    /// Blob file garbage below this many bytes is not reclaimed.
     pub dead_bytes: u64,
-    /// Free bytes of the disk that compactions leave to flushes, the log and the manifest.
+    /// The free disk space, in bytes, that compactions leave for flushes, the log and the manifest.
     pub reserve_bytes: u64,
 }
 
@@ -57,7 +60,7 @@ impl Default for RocksOptions {
 }
 
 impl RocksOptions {
-    /// With so much memory for rows that are to be written, and for blocks that were read.
+    /// Returns the default options with the given memory budgets, in bytes, for all memtables and for the block cache.
     pub fn bounded(write_buffers: usize, block_cache: usize) -> Self {
         let standard = Self::default();
         let each = write_buffers / standard.write_buffers as usize;
@@ -65,18 +68,20 @@ impl RocksOptions {
     }
 }
 
-/// Bytes of a part of an index or a filter: as RocksDB has it. Larger ones make the tops smaller, and each look dearer.
+/// The size of an index or filter partition, which is RocksDB's default. Larger partitions shrink the top level, but
+/// make each lookup more expensive.
 const PART_BYTES: usize = 4 << 10;
 
-/// What one compaction writes before it gives anything back, at most, as a rule: so much room it needs, or as much as all tables take.
+/// The most that one compaction normally writes before it frees any space. It needs this much free space, or the total
+/// size of all tables if that is less.
 const COMPACTED_BYTES: u64 = 1 << 30;
 
-/// The engine of production.
+/// The engine used in production.
 pub struct RocksEngine {
     db: Arc<DB>,
     dir: PathBuf,
     reserve_bytes: u64,
-    /// No compaction begins by itself: the disk has no room for it.
+    /// Whether automatic compactions are paused because disk space is low.
     held: AtomicBool,
     reclaim: Reclaim,
 }
@@ -85,13 +90,15 @@ pub(super) fn failed(error: rocksdb::Error) -> EngineError {
     EngineError(error.into_string())
 }
 
-/// A number that the database tells of itself.
+/// Reads an integer property of the database.
 pub(super) fn property(db: &DB, name: &str) -> Result<u64, EngineError> {
     Ok(db.property_int_value(name).map_err(failed)?.unwrap_or(0))
 }
 
-/// For reads between two keys. Ranges that were deleted are passed over: while RocksDB heeds them (before 8.7), a scan that can't open or
-/// read the next file of a level goes on without the rest of that level, and says that all is well. Nobody reads what was dropped.
+/// Returns read options for a scan between two keys.
+///
+/// Range deletions are ignored, which is safe because dropped ranges are never read. If RocksDB before 8.7 honours
+/// them, a scan that cannot open or read a level's next file skips the rest of that level and still reports success.
 pub(super) fn bounded(from: &[u8], to: &[u8]) -> ReadOptions {
     let mut read = ReadOptions::default();
     read.set_ignore_range_deletions(true);
@@ -100,7 +107,7 @@ pub(super) fn bounded(from: &[u8], to: &[u8]) -> ReadOptions {
     read
 }
 
-/// A damaged block ends an iteration early; only the status tells, so it is asked at the end.
+/// Visits all rows of an iterator. A corrupt block ends the iteration early, so the status is checked at the end.
 pub(super) fn visit_all<D: DBAccess>(
     mut rows: DBRawIteratorWithThreadMode<'_, D>,
     reverse: bool,
@@ -124,11 +131,11 @@ impl RocksEngine {
     /// Opens or creates the database in `dir`.
     ///
     /// # Errors
-    /// RocksDB refused: damage, missing files, no permission, disk full.
+    /// Fails on corruption, missing files, missing permissions or a full disk.
     pub fn open(dir: &Path, options: &RocksOptions) -> Result<Self, EngineError> {
         let mut tuned = engine_options(options)?;
-        // What is flushed is seldom read again soon. By way of the kernel's cache it would cost more, and acks would wait while the cache
-        // is written out.
+        // Flushed data is rarely read again soon. Writing it through the page cache would cost more, and would delay
+        // acks during writeback.
         tuned.set_use_direct_io_for_flush_and_compaction(takes_direct_writes(dir));
         let db = Arc::new(DB::open(&tuned, dir).map_err(failed)?);
         let (dir, reserve_bytes) = (dir.to_owned(), options.reserve_bytes);
@@ -136,12 +143,13 @@ impl RocksEngine {
         Ok(Self { db, dir, reserve_bytes, held: AtomicBool::new(false), reclaim })
     }
 
-    /// Opens or creates the database in `dir`, once `check` has accepted what it holds. RocksDB removes the files that its
-    /// manifest does not name when it is opened for writing, and creates a database where `CURRENT` is missing: with a damaged
-    /// manifest these would be the files that are needed.
+    /// Opens or creates the database in `dir`, but only after `check` has accepted its content in read-only mode.
+    ///
+    /// When opened for writing, RocksDB deletes files that its manifest does not list, and creates a new database if
+    /// `CURRENT` is missing. With a damaged manifest, that would destroy files that are still needed.
     ///
     /// # Errors
-    /// As for [`open`](Self::open), and what `check` says; nothing was changed then.
+    /// As for [`open`](Self::open), or the error from `check`, in which case nothing has been changed.
     pub fn open_checked(dir: &Path, options: &RocksOptions, check: &mut CheckState<'_>) -> Result<Self, OpenError> {
         if dir.join("CURRENT").exists() {
             let reader = DB::open_for_read_only(&engine_options(options)?, dir, false).map_err(failed)?;
@@ -154,10 +162,10 @@ impl RocksEngine {
         Ok(Self::open(dir, options)?)
     }
 
-    /// What a database holds that nobody writes to; none where there is no database.
+    /// Opens a database that is not in use, read-only. Returns `None` if `dir` has no database.
     ///
     /// # Errors
-    /// RocksDB refused: damage, missing files, no permission.
+    /// Fails on corruption, missing files or missing permissions.
     pub(crate) fn look(dir: &Path, options: &RocksOptions) -> Result<Option<Arc<dyn View>>, EngineError> {
         if !dir.join("CURRENT").exists() {
             return Ok(None);
@@ -167,14 +175,14 @@ impl RocksEngine {
     }
 }
 
-/// Whether files in a directory can be written past the kernel's cache; some file systems know no such way.
+/// Returns whether the file system of `dir` supports direct I/O, which bypasses the page cache.
 fn takes_direct_writes(dir: &Path) -> bool {
     use rustix::fs::{Mode, OFlags, open};
     let made = create_private_dir(dir);
     made.is_ok() && open(dir, OFlags::TMPFILE | OFlags::DIRECT | OFlags::RDWR, Mode::RUSR | Mode::WUSR).is_ok()
 }
 
-/// Whether a directory has files with rows.
+/// Returns whether a directory contains table or blob files.
 fn holds_rows(dir: &Path) -> io::Result<bool> {
     let entries = match std::fs::read_dir(dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
@@ -189,7 +197,7 @@ fn holds_rows(dir: &Path) -> io::Result<bool> {
     Ok(false)
 }
 
-/// A database that is only looked at.
+/// A database that is open read-only.
 struct Reader(DB);
 
 impl View for Reader {
@@ -203,7 +211,7 @@ impl View for Reader {
     }
 }
 
-/// A database that is not there yet.
+/// A view of a database that does not exist yet.
 struct EmptyView;
 
 impl View for EmptyView {
@@ -221,9 +229,10 @@ fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
     table.set_block_cache(&Cache::new_lru_cache(from.block_cache_bytes).map_err(failed)?);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
-    // Indexes and filters are as large as 4 bytes for each message, so that those of a large state fit into no cache. In parts of a few
-    // KiB, found by a top that stays in memory, a look at a quiet room reads three blocks, and not a file's whole index. Files say
-    // themselves how theirs are made: older ones are read as they are, until they are compacted.
+    // Indexes and filters take up to 4 bytes per message, so those of a large state fit in no cache. Split them into
+    // partitions of a few KiB with a top level that stays in memory. A lookup in a quiet room then reads three blocks
+    // instead of a file's entire index. Each file records its own format, so older files stay readable until they are
+    // compacted.
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_partition_filters(true);
     table.set_metadata_block_size(PART_BYTES);
@@ -237,30 +246,32 @@ fn engine_options(from: &RocksOptions) -> Result<Options, EngineError> {
     options.create_if_missing(true);
     options.set_paranoid_checks(true);
     options.set_block_based_table_factory(&table);
-    // Message texts are sealed or short, and the figures in write-path.md are CPU-bound.
+    // Do not compress: message texts are encrypted or short, and the write path is CPU-bound.
     options.set_compression_type(DBCompressionType::None);
     options.set_write_buffer_size(from.write_buffer_bytes);
     options.set_max_write_buffer_number(from.write_buffers);
-    // One writer at a time: its position in the memtable is kept, so that neighbouring keys are inserted without a search.
+    // With a single writer, the memtable remembers the last insert position, so neighbouring keys are inserted without
+    // a search.
     options.set_allow_concurrent_memtable_write(false);
-    // Most point reads ask for a request id that nobody has used; a filter answers without a search.
+    // Most point reads look up an unused request id, which a filter can rule out without a search.
     options.set_memtable_whole_key_filtering(true);
     options.set_memtable_prefix_bloom_ratio(0.1);
-    // Blocks of entries are written once, and compactions move only what points to them.
+    // With blob files, blocks of entries are written once, and compactions move only the references to them.
     options.set_enable_blob_files(true);
     options.set_min_blob_size(LONG_BYTES as u64);
     options.set_blob_file_size(4 * from.write_buffer_bytes as u64);
     options.set_enable_blob_gc(true);
     options.set_blob_gc_age_cutoff(0.0);
     options.set_blob_gc_force_threshold(DEAD_SHARE);
-    // What is flushed is keys, a megabyte at a time: twice as many files before the level below is written again.
+    // A flush writes only about a megabyte of keys to level 0, so allow twice the default number of files there before
+    // the next level is rewritten.
     options.set_level_zero_file_num_compaction_trigger(8);
     options.set_level_compaction_dynamic_level_bytes(true);
     options.set_max_bytes_for_level_base(4 * from.write_buffer_bytes as u64);
     options.set_target_file_size_base(from.write_buffer_bytes as u64);
     options.set_max_open_files(from.max_open_files);
-    // Long values are read one at a time, also by whoever reads all rows in order. Each would wait for the disk if the kernel did not read
-    // ahead, and RocksDB tells it not to unless this is off.
+    // Blob values are read one at a time, even during a full scan. Without kernel read-ahead each read would wait for
+    // the disk, and RocksDB disables read-ahead unless this option is off.
     options.set_advise_random_on_open(false);
     options.set_max_background_jobs(from.background_jobs);
     options.set_bytes_per_sync(1 << 20);
@@ -284,12 +295,12 @@ impl View for RocksEngine {
     }
 }
 
-/// An empty batch that need not grow while this one is copied into it: it would copy its bytes about as often again. The binding can
-/// reserve no memory, but one that was cleared keeps what it had.
+/// Returns an empty RocksDB batch with enough capacity for `batch`, since growing it would copy the bytes about twice.
+/// The binding cannot reserve memory, but a cleared batch keeps its capacity.
 fn with_room(batch: &WriteBatch) -> RocksBatch {
-    /// A batch without rows.
+    /// The size of an empty batch.
     const HEADER: usize = 12;
-    /// What a row takes beside key and value, at most.
+    /// The maximum overhead of a row, in addition to its key and value.
     const ROW: usize = 11;
     static EMPTY: [u8; 128 << 10] = [0; 128 << 10];
     let size = |op: &WriteOp| match op {
@@ -344,7 +355,8 @@ impl Engine for RocksEngine {
     }
 
     fn watch(&self) -> Result<(), EngineError> {
-        // RocksDB would try again by itself. A manifest that can't be written twice in a row costs the good one, before 9.5.
+        // Fail instead of letting RocksDB retry. Before 9.5, two consecutive failed manifest writes destroy the last
+        // good manifest.
         if property(&self.db, "rocksdb.background-errors")? > 0 {
             return Err(EngineError("a flush or compaction failed; see state/LOG".into()));
         }
@@ -380,7 +392,8 @@ mod tests {
         key
     }
 
-    /// Writes rows as these options have it, and opens them as they are opened now; the bytes in memory after a look at one of them.
+    /// Writes rows with the given options, and reopens the database with the current options. Returns the block cache
+    /// usage in bytes after a point lookup.
     fn looked_at(written: &Options) -> u64 {
         let dir = tempfile::tempdir().unwrap();
         let db = DB::open(written, dir.path()).unwrap();
@@ -388,7 +401,7 @@ mod tests {
         (0..ROWS).for_each(|n| batch.put(key(n), [1_u8; 100]));
         db.write(batch).unwrap();
         db.flush().unwrap();
-        // Those of files that have just been flushed stay in memory whole.
+        // Compact, because freshly flushed files keep their entire index and filter in memory.
         db.compact_range(None::<&[u8]>, None::<&[u8]>);
         drop(db);
         let engine = RocksEngine::open(dir.path(), &RocksOptions::default()).unwrap();
@@ -398,7 +411,7 @@ mod tests {
     }
 
     #[test]
-    fn a_look_at_one_row_reads_no_whole_index_and_files_of_before_are_read_as_they_are() {
+    fn point_lookup_loads_only_part_of_partitioned_index() {
         let standard = RocksOptions::default();
         let mut whole = engine_options(&standard).unwrap();
         let mut table = BlockBasedOptions::default();
@@ -406,6 +419,6 @@ mod tests {
         table.set_block_size(8 << 10);
         whole.set_block_based_table_factory(&table);
         let (whole, parts) = (looked_at(&whole), looked_at(&engine_options(&standard).unwrap()));
-        assert!(parts < 60_000 && whole > 2 * parts, "{whole} bytes, and {parts} in parts");
+        assert!(parts < 60_000 && whole > 2 * parts, "unpartitioned: {whole} bytes, partitioned: {parts} bytes");
     }
 }

@@ -11,11 +11,11 @@ use super::{Engine, EngineError, View, Visit, WriteBatch, WriteOp};
 
 type Map = BTreeMap<Vec<u8>, Bytes>;
 
-/// Keys and values, some of which are in damaged blocks.
+/// Keys and values, some of which may be marked as corrupt.
 #[derive(Clone, Default)]
 struct Rows {
     map: Arc<Map>,
-    /// Keys that cannot be read: every read that meets one fails.
+    /// Corrupt keys. Every read that reaches such a key fails.
     damaged: Arc<BTreeSet<Vec<u8>>>,
     /// Counts the rows read from the engine and all its views.
     reads: Arc<AtomicU64>,
@@ -29,18 +29,17 @@ struct Inner {
     unflushed: Vec<WriteBatch>,
     write_error_after: Option<u64>,
     flush_error_after: Option<u64>,
-    /// Injected errors that were returned.
+    /// The number of injected errors returned so far.
     struck: u64,
 }
 
-/// A deterministic engine. Clones share it.
+/// A deterministic in-memory engine. Clones share its state.
 #[derive(Clone, Default)]
 pub struct SimEngine {
     inner: Arc<Mutex<Inner>>,
 }
 
 impl SimEngine {
-    /// An empty engine.
     pub fn new() -> Self {
         Self::default()
     }
@@ -49,24 +48,24 @@ impl SimEngine {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Plans a failure: the flush after `flushes` more fails, and makes nothing durable.
+    /// Injects a failure after `flushes` more successful flushes. The failed flush makes nothing durable.
     pub fn fail_flush_after(&self, flushes: u64) {
         self.inner().flush_error_after = Some(flushes);
     }
 
-    /// Plans a failure: the write after `writes` more fails, and has no effect.
+    /// Injects a failure after `writes` more successful writes. The failed write has no effect.
     pub fn fail_write_after(&self, writes: u64) {
         self.inner().write_error_after = Some(writes);
     }
 
-    /// Forgets planned failures.
+    /// Cancels all planned failures.
     pub fn mend(&self) {
         let mut inner = self.inner();
         (inner.write_error_after, inner.flush_error_after) = (None, None);
     }
 
-    /// Damages the block of a key that is durable, drawn from `dice`: reads that meet it fail until it is written anew.
-    /// False: there is none.
+    /// Corrupts one durable key, chosen by `seed`. Reads that reach the key fail until it is overwritten. Returns
+    /// `false` if there is no durable key.
     pub fn damage(&self, dice: u64) -> bool {
         let mut inner = self.inner();
         let at = dice.checked_rem(inner.durable.len() as u64).unwrap_or(0) as usize;
@@ -75,18 +74,18 @@ impl SimEngine {
         true
     }
 
-    /// Injected errors that were returned in this life.
+    /// Returns the number of injected errors since the last crash.
     pub fn struck(&self) -> u64 {
         self.inner().struck
     }
 
-    /// How many rows have been looked up or scanned since the last crash.
+    /// Returns the number of rows looked up or scanned since the last crash.
     pub fn rows_read(&self) -> u64 {
         self.inner().live.reads.load(Ordering::Relaxed)
     }
 
-    /// The engine as it comes back after a crash: what was flushed, and a prefix (drawn from `dice`) of what was
-    /// not, since a real engine may flush by itself at any time. `self` stays a dead copy.
+    /// Returns the engine's state after a crash: the flushed batches, plus a prefix of the unflushed batches chosen by
+    /// `seed`, since a real engine may flush at any time. `self` is unchanged and should no longer be used.
     pub fn crash(&self, dice: u64) -> Self {
         let inner = self.inner();
         let mut rows = Rows {
@@ -101,7 +100,7 @@ impl SimEngine {
     }
 }
 
-/// Counts a planned failure down; true when it strikes.
+/// Counts down to a planned failure, and returns whether it fires now.
 fn strikes(plan: &mut Option<u64>) -> bool {
     let strikes = *plan == Some(0);
     *plan = plan.and_then(|left| left.checked_sub(1));
