@@ -3,15 +3,16 @@
 
 use std::ops::Range;
 
-/// Bytes between two checksums that are kept.
+/// The distance in bytes between two stored prefix checksums.
 const STRIDE: usize = 256;
 
 /// Computes the checksum of any range of a segment.
 pub(super) struct Checksums<'a> {
     bytes: &'a [u8],
-    /// Of the first 0, 256, 512, … bytes.
+    /// The checksums of the first 0, 256, 512, … bytes.
     kept: Vec<u32>,
-    /// What moves a checksum over 0, 256, 512, … bytes, by [`product`]. The library's own way there takes 100 us each time.
+    /// The factors that shift a checksum past 0, 256, 512, … bytes when passed to [`product`]. The library's own
+    /// combine function takes 100 us per call.
     moves: Vec<u32>,
 }
 
@@ -29,25 +30,26 @@ impl<'a> Checksums<'a> {
         Self { bytes, kept, moves }
     }
 
-    /// The checksum of what has `before`, and then the bytes of `range`.
+    /// Extends the checksum `before` with the bytes in `range`.
     pub(super) fn append(&self, before: u32, range: Range<usize>) -> u32 {
         let (first, last) = (range.start.div_ceil(STRIDE), range.end / STRIDE);
         if first >= last {
             return crc32c::crc32c_append(before, &self.bytes[range]);
         }
         let first_crc = crc32c::crc32c_append(before, &self.bytes[range.start..first * STRIDE]);
-        // CRCs are linear: moved over the same strides, the one of what was before them cancels out.
+        // CRCs are linear, so the checksum of the prefix before the range cancels out once it is shifted by the same
+        // strides.
         let last_crc = product(first_crc ^ self.kept[first], self.moves[last - first]) ^ self.kept[last];
         crc32c::crc32c_append(last_crc, &self.bytes[last * STRIDE..range.end])
     }
 }
 
-/// CRC-32C's polynomial without its highest power; the highest bit of a number is the lowest power.
+/// The CRC-32C polynomial without its highest term, in reflected form: the highest bit is the lowest power.
 const POLYNOMIAL: u32 = 0x82f6_3b78;
 
 const ONE: u32 = 1 << 31;
 
-/// `x` to the number of bits of a stride.
+/// `x` raised to the number of bits in a stride.
 const OVER_STRIDE: u32 = {
     let (mut power, mut bits) = (ONE, 0);
     while bits < 8 * STRIDE {
@@ -57,7 +59,7 @@ const OVER_STRIDE: u32 = {
     power
 };
 
-/// Of two polynomials, modulo CRC-32C's.
+/// Multiplies two polynomials modulo the CRC-32C polynomial.
 const fn product(a: u32, mut b: u32) -> u32 {
     let (mut sum, mut power) = (0, ONE);
     while power != 0 {
@@ -77,7 +79,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn they_are_those_of_a_pass(bytes in prop::collection::vec(any::<u8>(), 1..3_000), before: u32, a: prop::sample::Index, b: prop::sample::Index) {
+        fn range_checksum_matches_direct_computation(bytes in prop::collection::vec(any::<u8>(), 1..3_000), before: u32, a: prop::sample::Index, b: prop::sample::Index) {
             let (a, b) = (a.index(bytes.len()), b.index(bytes.len()));
             let range = a.min(b)..a.max(b);
             let expected = crc32c::crc32c_append(before, &bytes[range.clone()]);

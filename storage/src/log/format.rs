@@ -1,10 +1,12 @@
-//! Bytes of a log segment: two header slots, then synced batches of records.
+//! The on-disk format of a log segment: two header slots, followed by synced batches of records.
 //!
-//! A segment starts with two header slots of one block each, written in turn, so that a torn write damages at most the
-//! one being written. After them come batches. Each batch starts on a fresh block and is padded with zeros: bytes that
-//! were acked are never rewritten, and no block has to be read before it is written. Records carry a dense sequence
-//! number (LSN), their distance from the first record of their batch, and the epoch (count of openings): together
-//! they tell a torn last batch, which was never acked, from damage.
+//! The header slots are one block each and are written alternately, so a torn write damages at most one. Each batch
+//! starts on a new block and is padded with zeros, so acked bytes are never rewritten, and no block has to be read
+//! before it is written.
+//!
+//! Each record carries a gapless log sequence number (LSN), its distance from the first record of its batch, and the
+//! epoch, which counts how often the log has been opened. Together these distinguish a torn last batch, which was never
+//! acked, from corruption.
 
 use std::cell::LazyCell;
 
@@ -13,18 +15,18 @@ use crate::codec::{CodecError, Cursor};
 
 /// Alignment of batches and header slots, in bytes.
 pub(crate) const BLOCK: u64 = 4096;
-/// Where the first batch of a segment starts.
+/// The offset of a segment's first batch.
 pub(crate) const DATA_START: u64 = 2 * BLOCK;
-/// Bytes of a record before its body.
+/// The size of a record's header.
 pub(crate) const RECORD_HEADER: usize = 32;
-/// Version of segments and records.
+/// The format version of segments and records.
 pub(crate) const VERSION: u8 = 2;
 
 const SEGMENT_MAGIC: &[u8; 4] = b"HSEG";
 
-/// What makes bytes a record of one store: how it starts, and what its checksum starts from. Both are of the store's random id, which
-/// no client learns: messages lie in the log as they were sent, and whoever could write a record into one could have a log refused
-/// as damaged.
+/// The magic bytes and checksum seed of one store's records. Both derive from the store's random id, which clients
+/// never learn. Messages appear verbatim in the log, so a sender who could forge a record inside a message could make
+/// the log look damaged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RecordKey {
     magic: [u8; 2],
@@ -32,42 +34,42 @@ pub(crate) struct RecordKey {
 }
 
 impl RecordKey {
-    /// That of a store.
+    /// Derives the key from a store id.
     pub(crate) fn of(store: [u8; 16]) -> Self {
         let [a, b, c, d, e, f, ..] = store;
         Self { magic: [a, b], seed: u32::from_be_bytes([c, d, e, f]) }
     }
 
-    /// The checksum of a record's header, as far as it stands before the checksum.
+    /// Returns the checksum of a record's header, up to its checksum field.
     fn header_crc(self, bytes: &[u8]) -> u32 {
         crc32c::crc32c_append(self.seed, &bytes[..RECORD_HEADER - 4])
     }
 }
 
-/// What a segment says about itself and the log: the tail mark.
+/// A segment's header. It includes the tail mark, which records how far the log has been synced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SegmentHeader {
-    /// The store the log belongs to.
+    /// The id of the store that owns the log.
     pub(crate) store: [u8; 16],
-    /// Number of the segment.
+    /// The segment's number.
     pub(crate) segment: u64,
-    /// Grows with each write of a slot; the higher valid slot counts.
+    /// Incremented with each header write. The valid slot with the higher counter is current.
     pub(crate) counter: u64,
-    /// Openings of the log so far.
+    /// The number of times that the log has been opened.
     pub(crate) epoch: u32,
-    /// Every record up to here was synced. 0: none yet.
+    /// The tail mark: all records up to this LSN have been synced. 0 if there are none.
     pub(crate) synced: u64,
-    /// Segments below this one are not needed any more.
+    /// The oldest segment that is still needed.
     pub(crate) first_live: u64,
     /// Whether the next segment is in use.
     pub(crate) next: bool,
 }
 
 impl SegmentHeader {
-    /// Bytes before the zeros that fill its block: magic, version, store, five numbers, a flag, and the checksum.
+    /// The header's size without padding: magic, version, store id, five numbers, a flag and the checksum.
     pub(crate) const BYTES: usize = 4 + 1 + 16 + 8 + 8 + 4 + 8 + 8 + 1 + 4;
 
-    /// One slot, a whole block, so that writing it reads nothing.
+    /// Encodes one slot, padded to a full block so that writing it requires no read.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(BLOCK as usize);
         out.extend_from_slice(SEGMENT_MAGIC);
@@ -106,34 +108,34 @@ impl SegmentHeader {
         Ok(header)
     }
 
-    /// Offset of the slot this header goes to.
+    /// Returns the offset of the slot to which this header is written.
     pub(crate) fn slot(&self) -> u64 {
         (self.counter % 2) * BLOCK
     }
 }
 
-/// The fixed part of a record.
+/// The fixed-size part of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RecordHeader {
     pub(crate) kind: u8,
-    /// Sequence number, dense over the whole log, from 1.
+    /// The log sequence number. It starts at 1, and has no gaps across segments.
     pub(crate) lsn: u64,
     /// Distance from the first record of the batch.
     pub(crate) delta: u32,
     pub(crate) epoch: u32,
-    /// Local number of the shard; 0 for records of no shard.
+    /// The shard's node-local number, or 0 for records that belong to no shard.
     pub(crate) shard: u32,
 }
 
 impl RecordHeader {
-    /// LSN of the first record of the batch.
+    /// Returns the LSN of the first record of this record's batch.
     pub(crate) fn batch(&self) -> u64 {
         self.lsn - u64::from(self.delta)
     }
 }
 
-/// Appends a record: `magic ‖ version ‖ kind ‖ body length ‖ lsn ‖ delta ‖ epoch ‖ shard ‖ CRC32C ‖ body`. The
-/// checksum covers what stands before it and the body.
+/// Appends a record: `magic ‖ version ‖ kind ‖ body length ‖ lsn ‖ delta ‖ epoch ‖ shard ‖ CRC32C ‖ body`. The checksum
+/// covers the preceding fields and the body.
 pub(crate) fn put_record(key: RecordKey, out: &mut Vec<u8>, header: &RecordHeader, body: &[u8]) {
     let start = out.len();
     out.extend_from_slice(&key.magic);
@@ -149,7 +151,7 @@ pub(crate) fn put_record(key: RecordKey, out: &mut Vec<u8>, header: &RecordHeade
     out.extend_from_slice(body);
 }
 
-/// A record as it lies there, its checksum not compared.
+/// A parsed record whose checksum has not been verified.
 struct RawRecord<'a> {
     header: RecordHeader,
     crc: u32,
@@ -183,9 +185,10 @@ pub(crate) fn read_record(key: RecordKey, bytes: &[u8]) -> Result<(RecordHeader,
     Ok((raw.header, raw.body))
 }
 
-/// Every valid record in `bytes`, wherever it starts: what is left after a break in the chain.
+/// Finds every valid record in `bytes`, at any offset. Recovery uses this to search the data after the first invalid
+/// record.
 pub(crate) fn find_records(key: RecordKey, bytes: &[u8]) -> impl Iterator<Item = RecordHeader> + '_ {
-    // Most of a new segment is zeros. The search for the version byte passes over those quickly, and needs no checksums.
+    // A new segment is mostly zeros. Searching for the version byte skips them quickly, without computing checksums.
     let checksums = LazyCell::new(|| Checksums::new(bytes));
     let starts = memchr::memchr_iter(VERSION, bytes).filter_map(move |at| at.checked_sub(key.magic.len()));
     starts.filter(move |at| bytes[*at..].starts_with(&key.magic)).filter_map(move |at| {
@@ -195,7 +198,7 @@ pub(crate) fn find_records(key: RecordKey, bytes: &[u8]) -> impl Iterator<Item =
     })
 }
 
-/// The next block boundary at or after `offset`.
+/// Rounds `offset` up to a block boundary.
 pub(crate) fn align(offset: u64) -> u64 {
     offset.next_multiple_of(BLOCK)
 }
@@ -207,7 +210,7 @@ mod tests {
     const KEY: RecordKey = RecordKey { magic: *b"HR", seed: 0x0bad_cafe };
 
     #[test]
-    fn golden_header() {
+    fn segment_header_matches_golden_file() {
         let header = SegmentHeader {
             store: [0x11; 16],
             segment: 3,
@@ -225,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn record_roundtrip_and_damage() {
+    fn record_round_trips_and_detects_flipped_bits() {
         let header = RecordHeader { kind: 4, lsn: 9, delta: 2, epoch: 1, shard: 5 };
         let mut bytes = Vec::new();
         put_record(KEY, &mut bytes, &header, b"body");
@@ -242,8 +245,9 @@ mod tests {
 
     // Promise bad-input-is-refused.
     #[test]
-    fn what_only_looks_like_records_is_passed_over_in_little_time() {
-        // As messages can hold it: each says that its body goes on for mebibytes. A pass for each would take minutes.
+    fn fake_record_headers_are_skipped_quickly() {
+        // Messages could contain such fake headers, each claiming a body of several MiB. Checksumming each body
+        // separately would take minutes.
         let mut noisy = Vec::new();
         while noisy.len() < 8 << 20 {
             let claimed = ((8 << 20) - noisy.len() as u32).saturating_sub(RECORD_HEADER as u32);
@@ -260,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_of_another_store_is_none() {
+    fn record_of_another_store_is_rejected() {
         let header = RecordHeader { kind: 4, lsn: 9, delta: 2, epoch: 1, shard: 5 };
         let mut bytes = Vec::new();
         put_record(KEY, &mut bytes, &header, b"body");
@@ -271,7 +275,7 @@ mod tests {
         assert_eq!(RecordKey::of(*b"HR\x0b\xad\xca\xfe0123456789"), KEY);
     }
 
-    /// How long this thread has run: other work on the machine does not count.
+    /// Returns this thread's CPU time, which other load on the machine does not affect.
     fn on_the_processor() -> std::time::Duration {
         let stat = std::fs::read_to_string("/proc/thread-self/schedstat").unwrap();
         std::time::Duration::from_nanos(stat.split(' ').next().unwrap().parse().unwrap())

@@ -1,5 +1,5 @@
-//! The in-memory view of a shard's log. It includes what was submitted but is not on disk yet, so that it can be read
-//! at once.
+//! The in-memory view of a shard's log, called its front. It includes submitted operations that are not on disk yet, so
+//! that they can be read immediately.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -13,27 +13,27 @@ use crate::entry::LogEntry;
 use crate::mark::{LogBounds, LogPosition, Vote};
 use crate::state::former_replica::FormerReplica;
 
-/// An entry; its frame is in memory until it is on disk and the cache is short.
+/// One entry. Its frame stays in memory until it is on disk and has been evicted from the cache.
 pub(super) struct Slot {
     pub(super) term: u64,
     pub(super) frame: Option<Bytes>,
 }
 
-/// Everything that was submitted.
+/// The shard's log state after all submitted operations.
 pub(super) struct FrontState {
     pub(super) bounds: LogBounds,
     pub(super) vote: Option<Vote>,
-    /// Index of the first slot.
+    /// The log index of the first slot.
     first: u64,
     slots: VecDeque<Slot>,
     pub(super) removed: bool,
 }
 
-/// Where the entry at an index is to be read from.
+/// The result of looking up an entry by index.
 pub(super) enum EntryLookup {
-    /// The entry.
+    /// The entry's frame is in memory.
     Memory(Bytes),
-    /// It is on disk, with this term.
+    /// The entry is only on disk, and has this term.
     Disk(u64),
     /// There is no such entry.
     Nothing,
@@ -43,15 +43,16 @@ pub(super) enum EntryLookup {
 pub(crate) struct Front {
     pub(crate) number: u32,
     pub(crate) id: ShardId,
-    /// Held while an operation is taken into `state` and the queue, so that both see one order. Not needed to
-    /// read, and never taken by the writer.
+    /// Held while an operation is added to `state` and to the queue, so that both see the same order. Readers and the
+    /// writer never take it.
     pub(super) order: Mutex<()>,
     state: Mutex<FrontState>,
-    /// Index of the last entry that is durable; 0 if none is known to be.
+    /// The index of the last durable entry, or 0 if none is known to be durable.
     synced: AtomicU64,
-    /// Whether there is one below.
+    /// Whether `former_log_end` is set, for checks without the lock.
     has_floor: AtomicBool,
-    /// Where the log of a replica ended that was here before; none once as much of this one is durable.
+    /// The last log position of this shard's previous replica on this node. Cleared once this replica's log is durable
+    /// up to that position.
     floor: Mutex<Option<LogPosition>>,
 }
 
@@ -70,7 +71,7 @@ impl Front {
         }
     }
 
-    /// The front of a shard that was replayed; all entries are on disk.
+    /// Builds the front of a replayed shard, whose entries are all on disk.
     pub(crate) fn from_ledger(shard: &ShardLedger) -> Self {
         let front = Self::new(shard.state.number, shard.state.id);
         {
@@ -96,18 +97,18 @@ impl Front {
         self.has_floor.store(floor.is_some(), Ordering::Relaxed);
     }
 
-    /// Index of the last entry known to be durable, 0 if there is none.
+    /// Returns the index of the last entry known to be durable, or 0 if there is none.
     pub(crate) fn synced(&self) -> u64 {
         self.synced.load(Ordering::Acquire)
     }
 
-    /// What was submitted so far.
+    /// Returns the log's bounds, including operations that are not durable yet.
     pub(crate) fn bounds(&self) -> LogBounds {
         self.state().bounds
     }
 
-    /// The replica follows another one of this node, whose promises hold. Nothing of its own waits for the disk. Gives back a vote that
-    /// the log does not have yet.
+    /// Takes over the vote and last log position of this shard's previous replica on this node. This replica must have
+    /// no pending writes. Returns the vote if it is newer than the log's, in which case the caller must persist it.
     pub(crate) fn follows(&self, former: &FormerReplica) -> Option<Vote> {
         let mut state = self.state();
         self.set_floor(former.last.filter(|last| state.bounds.last < Some(*last)));
@@ -117,12 +118,12 @@ impl Front {
         newer
     }
 
-    /// See [`ShardLog::floor`](crate::ShardLog::floor).
+    /// See [`ShardLog::former_log_end`](crate::ShardLog::former_log_end).
     pub(crate) fn floor(&self) -> Option<LogPosition> {
         *self.floor.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The vote submitted last.
+    /// Returns the most recently submitted vote.
     pub(crate) fn vote(&self) -> Option<Vote> {
         self.state().vote
     }
@@ -131,7 +132,7 @@ impl Front {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Forgets the frame of an entry that is on disk; the bytes freed.
+    /// Evicts the frame of an entry that is on disk, and returns the bytes freed.
     pub(super) fn forget(&self, term: u64, index: u64) -> usize {
         let mut state = self.state();
         let at = index.wrapping_sub(state.first) as usize;
@@ -142,13 +143,13 @@ impl Front {
     }
 }
 
-/// Bytes of the frames in `slots`.
+/// Returns the total size of the cached frames in `slots`.
 fn cached(slots: impl Iterator<Item = Slot>) -> usize {
     slots.filter_map(|slot| slot.frame).map(|frame| frame.len()).sum()
 }
 
 impl FrontState {
-    /// Takes entries in; the bytes they occupy.
+    /// Appends entries, and returns the total size of their frames.
     pub(super) fn append(&mut self, entries: &[LogEntry]) -> usize {
         let mut bytes = 0;
         for entry in entries {
@@ -169,7 +170,7 @@ impl FrontState {
         bytes
     }
 
-    /// The position at `index`: an entry, or the purged end.
+    /// Returns the position of the entry at `index`, which may be the last purged entry.
     pub(super) fn position(&self, index: u64) -> Option<LogPosition> {
         if let Some((_, purged)) = self.bounds.purged
             && purged == index
@@ -180,7 +181,7 @@ impl FrontState {
         self.slots.get(at as usize).map(|slot| (slot.term, index))
     }
 
-    /// Drops entries after `last`; the new last position, and the bytes freed.
+    /// Drops the entries after `last`. Returns the new last position and the bytes freed.
     pub(super) fn truncate_after(&mut self, last: Option<u64>) -> (Option<LogPosition>, usize) {
         let keep = match last {
             Some(index) => (index + 1).saturating_sub(self.first) as usize,
@@ -199,8 +200,10 @@ impl FrontState {
         (end, freed)
     }
 
-    /// Drops entries up to `upto`. If the log has another entry there, or none, all of it goes: a snapshot took its
-    /// place. Whether it did, and the bytes freed; `None` if that was purged before.
+    /// Drops the entries up to `upto`. If the log has a different entry or none at that index, a snapshot has replaced
+    /// the log, so it is reset and all entries are dropped.
+    ///
+    /// Returns whether the log was reset and the bytes freed, or `None` if `upto` was already purged.
     pub(super) fn purge(&mut self, upto: LogPosition) -> Option<(bool, usize)> {
         if self.bounds.purged.is_some_and(|(_, index)| index >= upto.1) {
             return None;
@@ -216,7 +219,7 @@ impl FrontState {
         Some((reset, freed))
     }
 
-    /// What is at `index`.
+    /// Looks up the entry at `index`.
     pub(super) fn find(&self, index: u64) -> EntryLookup {
         let slot = index.checked_sub(self.first).and_then(|at| self.slots.get(at as usize));
         match slot {
@@ -226,7 +229,7 @@ impl FrontState {
         }
     }
 
-    /// Drops everything; the bytes freed.
+    /// Marks the shard as removed and drops all entries. Returns the bytes freed.
     pub(super) fn remove(&mut self) -> usize {
         self.removed = true;
         cached(self.slots.drain(..))

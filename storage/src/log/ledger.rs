@@ -1,6 +1,7 @@
-//! The index of the log on disk. It is built by replay at start, and updated by the writer after each sync.
+//! The ledger: the in-memory index of the durable log. Replay builds it at start, and the writer updates it after each
+//! sync.
 //!
-//! One function, [`Ledger::apply`], serves both, so that a restart sees exactly what the writer saw.
+//! Both use [`Ledger::apply`], so that a restart sees exactly the state that the writer saw.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use super::record::{Record, ShardState};
 use crate::entry::LogEntry;
 use crate::mark::LogPosition;
 
-/// Where an entry's frame is.
+/// The location of an entry's frame on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FrameLocation {
     pub(crate) segment: u64,
@@ -18,36 +19,36 @@ pub(crate) struct FrameLocation {
     pub(crate) len: u32,
 }
 
-/// Why a record can't follow those before it.
+/// Describes why a record is inconsistent with the preceding records.
 pub(crate) type Contradiction = String;
 
 /// A shard's part of the log.
 #[derive(Clone, Debug)]
 pub(crate) struct ShardLedger {
     pub(crate) state: ShardState,
-    /// Live entries: index to term and place. During replay, entries whose segment is gone may be missing.
+    /// The term and location of each live entry, by index. During replay, entries of deleted segments may be missing.
     pub(crate) entries: BTreeMap<u64, (u64, FrameLocation)>,
 }
 
-/// All shards, and how much of each segment is live.
+/// The durable log state of all shards, and the live bytes of each segment.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ledger {
     pub(crate) next_shard: u32,
     pub(crate) shards: BTreeMap<u32, ShardLedger>,
-    /// Live frame bytes per segment; segments without any are absent.
+    /// The live frame bytes per segment. Segments without live frames are absent.
     pub(crate) live: BTreeMap<u64, u64>,
-    /// Whether the first checkpoint was seen.
+    /// Whether the first checkpoint has been applied.
     started: bool,
 }
 
 impl Ledger {
-    /// The checkpoint that describes this moment.
+    /// Builds a checkpoint record of the current state.
     pub(crate) fn checkpoint(&self) -> Record {
         let shards = self.shards.values().map(|s| s.state.clone()).collect();
         Record::Checkpoint { next_shard: self.next_shard.max(1), shards }
     }
 
-    /// Takes in a record that is durable. `place` is that of its body.
+    /// Applies a durable record of the shard `number`. `location` is the location of the record's body.
     pub(crate) fn apply(&mut self, number: u32, record: &Record, place: FrameLocation) -> Result<(), Contradiction> {
         match record {
             Record::Checkpoint { .. } => return self.apply_checkpoint(record),
@@ -108,7 +109,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// The shards with live entries in segments before this one, and the last such entry of each.
+    /// Returns the shards with live entries in segments before `segment`, each with the index of its last such entry.
     pub(crate) fn before(&self, segment: u64) -> Vec<(ShardId, u64)> {
         if self.live.first_key_value().is_none_or(|(oldest, _)| *oldest >= segment) {
             return Vec::new();
@@ -121,12 +122,12 @@ impl Ledger {
         self.shards.values().filter_map(last).collect()
     }
 
-    /// Whether a checkpoint came before everything else.
+    /// Returns whether the first checkpoint has been applied.
     pub(crate) fn started(&self) -> bool {
         self.started
     }
 
-    /// Checks that every shard has all entries from its purge to its last.
+    /// Checks that every shard has all entries between its last purged entry and its last entry.
     pub(crate) fn complete(&self) -> Result<(), Contradiction> {
         for shard in self.shards.values() {
             let ShardState { id, purged, last, .. } = &shard.state;
@@ -149,7 +150,7 @@ impl Ledger {
 }
 
 fn release(live: &mut BTreeMap<u64, u64>, place: FrameLocation) {
-    let bytes = live.get_mut(&place.segment).expect("a placed entry is counted as live");
+    let bytes = live.get_mut(&place.segment).expect("an indexed entry is counted as live");
     *bytes -= u64::from(place.len);
     if *bytes == 0 {
         live.remove(&place.segment);
@@ -214,7 +215,7 @@ impl ShardLedger {
         std::mem::replace(&mut self.entries, kept).values().for_each(|(_, place)| release(live, *place));
     }
 
-    /// The position of the entry at `index`, if it is live.
+    /// Returns the position of the entry at `index`, if it is live.
     pub(crate) fn position(&self, index: u64) -> Option<LogPosition> {
         self.entries.get(&index).map(|(term, _)| (*term, index))
     }

@@ -1,4 +1,4 @@
-//! The node's log: one file sequence, one writer, one sync for all shards.
+//! The node's log. All shards share one sequence of segment files, one writer and each sync.
 
 mod checksums;
 pub(crate) mod format;
@@ -40,7 +40,7 @@ pub(crate) use ledger::Ledger;
 pub use queue::Done;
 pub(crate) use recover::{LogConfig, last_record, scan};
 
-/// What the writer, the submitters and the readers share.
+/// The state shared by the writer, submitters and readers.
 pub(crate) struct Shared {
     queue: Queue,
     ledger: Mutex<ledger::Ledger>,
@@ -48,7 +48,7 @@ pub(crate) struct Shared {
     fronts: Mutex<BTreeMap<u32, Arc<Front>>>,
     segments: segments::Segments,
     failed: OnceLock<String>,
-    /// The number of the last record that is known to be durable.
+    /// The LSN of the last record known to be durable.
     synced: AtomicU64,
     fatal: FatalHook,
     stats: Arc<Stats>,
@@ -81,7 +81,8 @@ impl Shared {
         self.stats.tail_cache_bytes.fetch_sub(bytes as u64, Ordering::Relaxed);
     }
 
-    /// Most entries the writer remembers as cached: small ones cost more than their bytes.
+    /// Returns the maximum number of cached entries that the writer tracks. Small entries cost more memory than their
+    /// size.
     fn cached_entries_limit(&self) -> usize {
         (self.cache_bytes / 64) as usize + 1
     }
@@ -106,7 +107,8 @@ impl Shared {
         self.count_segments(&files);
     }
 
-    /// The end of the log's life: nothing more is taken, everybody who waits is told, then the hook.
+    /// Fails the log permanently: closes the queue, reports the error to all pending callbacks, and calls the fatal
+    /// hook.
     fn fail(&self, error: &io::Error, dones: Vec<Done>) {
         let what = format!("the log failed: {error}");
         let first = self.failed.set(what.clone()).is_ok();
@@ -134,13 +136,13 @@ impl Shared {
     }
 }
 
-/// The log, opened.
+/// The open log.
 pub(crate) struct NodeLog {
     shared: Arc<Shared>,
     mode: WriterMode,
-    /// The writer itself, unless a thread has it.
+    /// The writer, or `None` if the writer thread owns it.
     writer: Mutex<Option<Writer>>,
-    /// The next shard number; held while one is given out, so that numbers reach the log in order.
+    /// The next shard number. The lock is held until the number is submitted, so that numbers reach the log in order.
     next_shard: Mutex<u32>,
     threads: Mutex<Vec<JoinHandle<()>>>,
 }
@@ -162,7 +164,7 @@ impl NodeLog {
         Ok(log)
     }
 
-    /// Runs what waits, unless a thread does, or this call is inside a callback of such a run.
+    /// Runs the queued operations. Does nothing if there is a writer thread, or if called from an operation's callback.
     pub(crate) fn pump(&self) {
         if self.mode == WriterMode::Thread {
             return;
@@ -176,7 +178,7 @@ impl NodeLog {
         }
     }
 
-    /// Syncs the tail mark, unless a thread does.
+    /// Syncs the tail mark. Does nothing if there is a writer thread.
     pub(crate) fn sync_mark(&self) {
         if let Ok(mut guard) = self.writer.try_lock()
             && let Some(writer) = guard.as_mut()
@@ -185,7 +187,8 @@ impl NodeLog {
         }
     }
 
-    /// Gives a new shard its number, and the vote of the replica that was here before, if there was one.
+    /// Adds a shard to the log and assigns its number. It inherits the vote of `former`, its previous replica on this
+    /// node.
     pub(crate) fn create(&self, id: ShardId, former: Option<&FormerReplica>) -> Arc<Front> {
         let mut next = locked(&self.next_shard);
         let number = *next;
@@ -200,23 +203,23 @@ impl NodeLog {
         front
     }
 
-    /// The shards of the log.
+    /// Returns the in-memory views of all shards.
     pub(crate) fn fronts(&self) -> Vec<Arc<Front>> {
         locked(&self.shared.fronts).values().cloned().collect()
     }
 
-    /// The number of the last record that is durable: it grows as long as the directory is used.
+    /// Returns the LSN of the last durable record. It only increases over the lifetime of the directory.
     pub(crate) fn synced(&self) -> u64 {
         self.shared.synced.load(Ordering::Acquire)
     }
 
-    /// Why the log does not work any more.
+    /// Returns the error message if the log has failed.
     pub(crate) fn failure(&self) -> Option<String> {
         self.shared.failed.get().cloned()
     }
 
-    /// The shards with live entries that are older than the newest whole segments of so many bytes, and the last such entry of
-    /// each.
+    /// Returns the shards with live entries older than the newest segments that fit in `bytes`, each with the index of
+    /// its last such entry.
     pub(crate) fn beyond(&self, bytes: u64) -> Vec<(ShardId, u64)> {
         let oldest_kept = {
             let files = locked(&self.shared.files);
@@ -225,14 +228,14 @@ impl NodeLog {
                 kept += file.len();
                 kept <= bytes
             });
-            // The one that is written to is kept in any case.
+            // The current segment is always kept.
             whole.last().or(files.last_key_value()).map(|(segment, _)| *segment)
         };
         oldest_kept.map_or_else(Vec::new, |segment| self.shared.ledger().before(segment))
     }
 
-    /// Goes on in a new segment, which holds nothing of before, and is done when that is durable; what is before it is not kept once it is
-    /// purged. From which segment on.
+    /// Starts a scrub by switching to a new segment that holds no old data. `done` is called once the switch is
+    /// durable. Older segments are deleted instead of recycled once they are purged.
     pub(crate) fn begin_forgetting(&self, done: Done) -> io::Result<()> {
         self.shared.segments.begin_forgetting()?;
         self.shared.submit(Op::begin_segment(done));
@@ -240,17 +243,17 @@ impl NodeLog {
         Ok(())
     }
 
-    /// The newest segment.
+    /// Returns the number of the newest segment.
     pub(crate) fn newest_segment(&self) -> u64 {
         locked(&self.shared.files).last_key_value().map_or(0, |(segment, _)| *segment)
     }
 
-    /// The shards with live entries before a segment, and the last such entry of each.
+    /// Returns the shards with live entries before `segment`, each with the index of its last such entry.
     pub(crate) fn before(&self, segment: u64) -> Vec<(ShardId, u64)> {
         self.shared.ledger().before(segment)
     }
 
-    /// Whether nothing is left of what stood before a segment. Then segments are kept again.
+    /// Returns whether all segments before `segment` have been deleted, and if so, resumes recycling segments.
     pub(crate) fn has_forgotten(&self, segment: u64) -> io::Result<bool> {
         let forgotten = self.shared.segments.have_forgotten(segment)?;
         if forgotten {
@@ -259,21 +262,21 @@ impl NodeLog {
         Ok(forgotten)
     }
 
-    /// Operations and bytes that wait, into the statistics.
+    /// Copies the queue's current depth and size into the statistics.
     pub(crate) fn observe(&self) {
         let (ops, bytes) = self.shared.queue.depth();
         Stats::set(&self.shared.stats.queue_depth, ops as u64);
         Stats::set(&self.shared.stats.queue_bytes, bytes as u64);
     }
 
-    /// Makes the witness durable, beside the writer. A failure ends the log.
+    /// Syncs the witness file from outside the writer. An error fails the log.
     pub(crate) fn sync_witness(&self) {
         if let Err(error) = self.shared.witness.sync() {
             self.shared.fail(&error, Vec::new());
         }
     }
 
-    /// Writes what waits and the tail mark, and ends the threads. Later operations fail.
+    /// Writes the queued operations and the tail mark, and stops the threads. Later operations fail.
     pub(crate) fn close(&self) {
         self.pump();
         self.shared.queue.close();
@@ -282,7 +285,7 @@ impl NodeLog {
         }
         self.shared.segments.stop();
         for thread in locked(&self.threads).drain(..) {
-            // A panic there was reported by the thread itself.
+            // If the thread panicked, it has already reported the panic.
             let _ = thread.join();
         }
     }

@@ -6,23 +6,24 @@
 
 use std::time::{Duration, Instant};
 
-/// What a byte buys. The record of one message is worth less than a tenth of a millisecond, within which its sender could not send the
-/// next; a log that grows by less than 4 MB a second is written as its records come.
+/// The delay earned per byte written. One message's record earns less than 0.1 ms, which is too short for its sender to
+/// send another. A log that grows by less than 4 MB per second is written without delay.
 const WORTH_OF_A_BYTE: Duration = Duration::from_nanos(250);
-/// The longest from the beginning of one write to the next: the part of an ack's time under full load that nobody notices.
+/// The maximum delay from the start of one write to the next. Users do not notice it in the ack latency under full
+/// load.
 pub(super) const LONGEST: Duration = Duration::from_millis(8);
 
-/// When the next write may begin.
+/// The earliest time at which the next write may begin.
 #[derive(Default)]
 pub(super) struct Pace(Option<Instant>);
 
 impl Pace {
-    /// From when on; at once if there is none.
+    /// Returns the earliest start of the next write, or `None` if it may start immediately.
     pub(super) fn next(&self) -> Option<Instant> {
         self.0
     }
 
-    /// A write of so many bytes begins.
+    /// Records that a write of `bytes` begins at `now`.
     pub(super) fn begin(&mut self, now: Instant, bytes: usize) {
         let worth = WORTH_OF_A_BYTE.saturating_mul(u32::try_from(bytes).unwrap_or(u32::MAX));
         self.0 = Some(now + worth.min(LONGEST));
@@ -34,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn little_buys_little_and_much_is_bounded() {
+    fn delay_grows_with_write_size_up_to_maximum() {
         let mut pace = Pace::default();
         assert_eq!(pace.next(), None);
         let now = Instant::now();

@@ -11,13 +11,13 @@ use super::record::Record;
 /// Called with the outcome of an operation, after the sync that covers it.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// Records of one shard that are written together, and whom to tell.
+/// Records of one shard that are written together, and the callback for their outcome.
 pub(crate) struct Op {
     pub(crate) shard: u32,
-    /// Each with its body, encoded once. Empty: only waits for what is before it.
+    /// The records with their encoded bodies. An operation without records only waits for earlier operations.
     pub(crate) records: Vec<(Record, bytes::Bytes)>,
     pub(crate) done: Option<Done>,
-    /// What comes after it stands in another segment than what came before.
+    /// Whether the writer must switch to a new segment at this point.
     pub(crate) begins_segment: bool,
 }
 
@@ -33,12 +33,12 @@ impl Op {
         Self { shard, records, done, begins_segment: false }
     }
 
-    /// Has the log go on in another segment.
+    /// Creates an operation that switches the log to a new segment.
     pub(crate) fn begin_segment(done: Done) -> Self {
         Self { begins_segment: true, ..Self::new(0, Vec::new(), Some(done)) }
     }
 
-    /// Bytes in the log, padding aside.
+    /// Returns the size of the records in the log, without padding.
     pub(crate) fn size(&self) -> usize {
         self.records.iter().map(|(_, body)| RECORD_HEADER + body.len()).sum()
     }
@@ -48,32 +48,31 @@ impl Op {
 struct State {
     ops: VecDeque<Op>,
     bytes: usize,
-    /// No operation is taken any more: the store closes or failed.
+    /// Whether new operations are rejected, because the store is closing or has failed.
     closed: bool,
-    /// A submitter waits for room. Notifying costs a system call even if none does.
+    /// Whether a submitter is waiting for space. Notifying costs a system call even without a waiter.
     has_waiter: bool,
 }
 
-/// The queue.
 pub(crate) struct Queue {
     state: Mutex<State>,
-    /// Something came in, or the queue was closed.
+    /// Signalled when an operation is added or the queue is closed.
     filled: Condvar,
-    /// Something went out, or the queue was closed.
+    /// Signalled when operations are removed or the queue is closed.
     drained: Condvar,
     max_ops: usize,
     max_bytes: usize,
-    /// Whether a full queue blocks the submitter; without a writer thread it would block for ever.
+    /// Whether a full queue blocks the submitter. Without a writer thread, it would block for ever.
     blocking: bool,
 }
 
-/// What the writer finds.
+/// The result of draining the queue.
 pub(crate) enum Drained {
-    /// Work, in order.
+    /// The operations, in submission order.
     Ops(Vec<Op>),
-    /// Nothing came in time.
+    /// No operation arrived before the timeout.
     Idle,
-    /// Nothing, and nothing will come.
+    /// The queue is closed and empty.
     Closed,
 }
 
@@ -86,7 +85,7 @@ impl Queue {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds an operation, waiting for room; gives it back if the queue is closed.
+    /// Adds an operation, waiting for space if necessary. Returns the operation as the error if the queue is closed.
     pub(crate) fn push(&self, op: Op) -> Result<(), Op> {
         let size = op.size();
         let mut state = self.state();
@@ -108,8 +107,8 @@ impl Queue {
         Ok(())
     }
 
-    /// Takes what waits, at least one operation and then up to `max_bytes`; waits at most `patience` for the first,
-    /// without limit if there is none. Before `not_before` more may come in.
+    /// Removes queued operations of up to `max_bytes` in total, but at least one. Waits up to `timeout` for the first,
+    /// or indefinitely if it is `None`. Then waits until `not_before`, so that more operations can arrive.
     pub(crate) fn drain(&self, max_bytes: usize, patience: Option<Duration>, not_before: Option<Instant>) -> Drained {
         let mut state = self.state();
         while state.ops.is_empty() && !state.closed {
@@ -144,14 +143,14 @@ impl Queue {
         if ops.is_empty() { Drained::Closed } else { Drained::Ops(ops) }
     }
 
-    /// Takes no more; what waits is still drained.
+    /// Rejects further operations. Queued operations can still be drained.
     pub(crate) fn close(&self) {
         self.state().closed = true;
         self.filled.notify_all();
         self.drained.notify_all();
     }
 
-    /// Operations and bytes that wait.
+    /// Returns the number of queued operations and their size in bytes.
     pub(crate) fn depth(&self) -> (usize, usize) {
         let state = self.state();
         (state.ops.len(), state.bytes)

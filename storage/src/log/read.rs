@@ -17,11 +17,11 @@ use crate::options::WriterMode;
 use crate::seal::{open_entry, seal_entry};
 use crate::stats::Stats;
 
-/// How often a read looks again when the entry moved meanwhile.
+/// The maximum number of attempts to read an entry, which may move during the read.
 const READ_ATTEMPTS: usize = 4;
 
 impl Shared {
-    /// The frame at `place`, not verified.
+    /// Reads the frame at `location` without verifying it.
     pub(super) fn read_place(&self, place: FrameLocation) -> io::Result<Bytes> {
         let file = locked(&self.files).get(&place.segment).cloned();
         let file = file.ok_or_else(|| io::Error::from(io::ErrorKind::NotFound))?;
@@ -35,7 +35,7 @@ impl Shared {
 }
 
 impl NodeLog {
-    /// Takes entries in and writes them; readable on return.
+    /// Submits entries for writing. They are readable as soon as this returns.
     pub(crate) fn append(&self, front: &Front, entries: &[LogEntry], done: Done) {
         let limit = (self.shared.segment_bytes / 4) as usize;
         {
@@ -126,12 +126,12 @@ impl NodeLog {
         }
     }
 
-    /// Entries `from..to`, at least one if there is one at `from`, up to `max_bytes` of frames; ends before the
-    /// first that is not there.
+    /// Reads the entries `from..to`, up to `max_bytes` of frames but at least one if `from` exists. Stops at the first
+    /// missing entry.
     pub(crate) fn read(&self, front: &Arc<Front>, from: u64, to: u64, max_bytes: usize) -> io::Result<Vec<LogEntry>> {
         let (mut entries, mut bytes) = (Vec::new(), 0);
         for index in from..to {
-            // A replica that can't read its log is none: the process ends, as after a failed write.
+            // A replica that cannot read its log is useless, so treat this as fatal, like a failed write.
             let read = self.read_one(front, index).inspect_err(|error| self.shared.fail(error, Vec::new()));
             let Some(entry) = read? else {
                 break;
@@ -156,13 +156,13 @@ impl NodeLog {
                 }
                 EntryLookup::Disk(term) => term,
             };
-            // Truncated and appended again meanwhile: look again.
+            // The entry was truncated and appended again in the meantime, so retry.
             let Some((placed_term, place)) = self.shared.place(front.number, index) else {
                 continue;
             };
             let frame = self.shared.read_place(place);
-            // A segment is given up only after its places are gone from the ledger; if this one still stands, what
-            // was read is what is there.
+            // A segment is recycled only after the ledger no longer points into it. If the location is unchanged, the
+            // bytes just read are current.
             if placed_term != term || self.shared.place(front.number, index) != Some((term, place)) {
                 continue;
             }

@@ -6,10 +6,10 @@ use hansard_domain::ShardId;
 use crate::codec::{CodecError, Cursor, put_varint};
 use crate::mark::{LogPosition, Vote};
 
-/// The small state of one shard, as the checkpoint at the start of a segment repeats it.
+/// A shard's log metadata, which the checkpoint at the start of each segment repeats.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ShardState {
-    /// Local number, never used again.
+    /// The shard's node-local number, which is never reused.
     pub(crate) number: u32,
     pub(crate) id: ShardId,
     pub(crate) vote: Option<Vote>,
@@ -17,29 +17,29 @@ pub(crate) struct ShardState {
     pub(crate) last: Option<LogPosition>,
 }
 
-/// A record; its shard stands in the header.
+/// A log record. Its shard is stored in the record header.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Record {
-    /// All shards as they are here. The first record of each segment, so that earlier ones are needed for their
-    /// entries only.
+    /// The metadata of all shards. Every segment starts with a checkpoint, so earlier segments are needed only for
+    /// their entries.
     Checkpoint {
-        /// The next shard number to give out.
+        /// The next shard number to assign.
         next_shard: u32,
         shards: Vec<ShardState>,
     },
-    /// A shard gets its number.
+    /// Adds a shard and assigns its number.
     Create(ShardId),
-    /// A shard leaves this node.
+    /// Removes a shard from this node.
     Remove,
-    /// An entry, framed.
+    /// An entry's frame.
     Entry(Bytes),
-    /// A vote.
     Vote(Vote),
-    /// Entries after this one are void.
+    /// Discards the entries after this position, or all entries if `None`.
     Truncate(Option<LogPosition>),
-    /// Entries up to here are not needed. `reset`: those after it are void too, a snapshot took their place.
+    /// Discards the entries up to `upto`. With `reset`, a snapshot has replaced the log, so later entries are discarded
+    /// too.
     Purge { upto: LogPosition, reset: bool },
-    /// An entry written again, because its first place is in a segment that is to go.
+    /// A copy of an entry, written so that the segment with the original can be released.
     Relocated(Bytes),
 }
 
@@ -82,7 +82,7 @@ impl Record {
         }
     }
 
-    /// Whether it can make earlier records unnecessary.
+    /// Returns whether this record can make earlier records obsolete.
     pub(crate) fn frees(&self) -> bool {
         matches!(
             self,
@@ -90,7 +90,7 @@ impl Record {
         )
     }
 
-    /// The body; shares the frame of an entry.
+    /// Encodes the record's body. An entry's frame is shared instead of copied.
     pub(crate) fn body(&self) -> Bytes {
         let mut out = Vec::new();
         match self {
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn golden() {
+    fn record_encodings_match_golden_file() {
         let mut bytes = Vec::new();
         for (i, record) in samples().iter().enumerate() {
             let header = RecordHeader { kind: record.kind(), lsn: 100 + i as u64, delta: i as u32, epoch: 2, shard: 2 };
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_kinds_and_long_bodies_are_refused() {
+    fn unknown_kind_and_trailing_bytes_are_rejected() {
         assert_eq!(Record::decode(9, &Bytes::new()), Err(CodecError::Range));
         assert_eq!(Record::decode(3, &Bytes::from_static(b"x")), Err(CodecError::Long(1)));
     }

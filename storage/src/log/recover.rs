@@ -1,9 +1,11 @@
-//! Recovers the log at start: either everything that was acked is there, or the log is refused.
+//! Recovers the log at start. Either every acked record is present, or the log is refused as damaged.
 //!
-//! A last batch that was never acked may be torn; it is cut. It is told from damage by four witnesses: a record of a
-//! later batch (a batch is written only after the one before it was synced), the tail mark, the mark of the next
-//! segment (written only after the whole segment was synced), and the tail mark's copy in a file of its own. If any of them
-//! speaks, the log is damaged.
+//! The last batch may be torn if it was never acked, and is then truncated. The log is damaged instead if any of these
+//! shows that the missing records were synced:
+//! * a record of a later batch, since a batch is written only after the previous batch was synced;
+//! * the tail mark in the segment's header;
+//! * the tail mark of the next segment, which is written only after this entire segment was synced;
+//! * the copy of the tail mark in the witness file.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -32,17 +34,17 @@ use crate::options::{FatalHook, Options, WriterMode};
 use crate::seal::Sealer;
 use crate::stats::Stats;
 
-/// Bytes of one write when records are written again.
+/// The size of each write when the last segment is rewritten.
 const REWRITE_BYTES: u64 = 1 << 20;
 
-/// How often a long start says how far it is.
+/// How often a slow start logs its progress.
 const TELL_EVERY: Duration = Duration::from_secs(5);
 
-/// What the log is opened with.
+/// The parameters for opening the log.
 pub(crate) struct LogConfig<'a> {
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) store: [u8; 16],
-    /// Whether the directory is new: then there must be no log, else there must be one.
+    /// Whether the directory is new. A new directory must have no log records, and any other must have a log.
     pub(crate) fresh: bool,
     pub(crate) options: &'a Options,
     pub(crate) mode: WriterMode,
@@ -52,17 +54,17 @@ pub(crate) struct LogConfig<'a> {
     pub(crate) sealer: Option<Arc<Sealer>>,
 }
 
-/// The chain of records as far as it goes.
+/// The unbroken sequence of records that replay has read so far.
 struct Chain {
     key: RecordKey,
     ledger: Ledger,
-    /// The next sequence number; `None` before the first record.
+    /// The next expected LSN, or `None` before the first record.
     expected: Option<u64>,
     last: Option<RecordHeader>,
     highest_epoch: u32,
 }
 
-/// The log as it was found; nothing in it was changed yet.
+/// A log that has been read and checked, but not modified yet.
 pub(crate) struct ScannedLog<'a> {
     config: LogConfig<'a>,
     segments: Segments,
@@ -72,7 +74,7 @@ pub(crate) struct ScannedLog<'a> {
     offset: u64,
 }
 
-/// Reads the log in `log/`, or makes it in a new directory.
+/// Reads the log in `log/`, or creates it in a new directory.
 pub(crate) fn scan(mut config: LogConfig<'_>) -> Result<ScannedLog<'_>, OpenError> {
     let options = config.options;
     let threaded = config.mode == WriterMode::Thread;
@@ -86,12 +88,12 @@ pub(crate) fn scan(mut config: LogConfig<'_>) -> Result<ScannedLog<'_>, OpenErro
 }
 
 impl ScannedLog<'_> {
-    /// What the log holds.
+    /// Returns the index of the log's content.
     pub(crate) fn ledger(&self) -> &Ledger {
         &self.chain.ledger
     }
 
-    /// Cuts a torn end, removes what was given up, and starts the writer.
+    /// Truncates a torn last batch, deletes released segments, and starts the writer.
     pub(crate) fn start(self) -> Result<NodeLog, OpenError> {
         let Self { config, segments, survey, chain, tail_segment, offset } = self;
         let options = config.options;
@@ -135,13 +137,14 @@ impl ScannedLog<'_> {
     }
 }
 
-/// Makes the log of a new directory. A directory without an identity may hold a log that was never written to.
+/// Creates the log of a new directory. A directory without `IDENTITY` may contain a log without records, which is
+/// replaced.
 fn found(disk: &dyn Disk, store: [u8; 16], segments: &Segments) -> Result<Survey, OpenError> {
     disk.create_dir(DIR).map_err(OpenError::io("creating log/"))?;
     for name in disk.list(DIR).map_err(OpenError::io("listing log/"))? {
         let path = format!("{DIR}/{name}");
         if path == witness::FILE {
-            // What it says of another store counts for nothing.
+            // Keep the witness file. A tail mark with another store's id is ignored.
             continue;
         }
         if name.ends_with(".seg") {
@@ -158,7 +161,7 @@ fn found(disk: &dyn Disk, store: [u8; 16], segments: &Segments) -> Result<Survey
     Ok(Survey::of_one(ready))
 }
 
-/// Whether a segment of an unknown store has records. Where its header cannot be read, anything in it may be one.
+/// Returns whether a segment of an unknown store has records. If its header is unreadable, any non-zero data counts.
 fn has_records(bytes: &[u8]) -> bool {
     let (slots, data) = bytes.split_at(bytes.len().min(DATA_START as usize));
     let store =
@@ -173,7 +176,7 @@ fn read_all(file: &dyn DiskFile, path: &str) -> Result<Bytes, OpenError> {
     file.read_at(0, file.len() as usize).map_err(OpenError::io(format!("reading {path}")))
 }
 
-/// Follows the chain through all live segments; the chain, the segment it ends in, and the offset after it.
+/// Replays all live segments. Returns the chain of records, and the segment and offset at which it ends.
 fn replay(survey: &Survey, key: RecordKey) -> Result<(Chain, u64, u64), OpenError> {
     let mut chain = Chain::new(key);
     let synced = survey.synced();
@@ -214,7 +217,8 @@ fn replay(survey: &Survey, key: RecordKey) -> Result<(Chain, u64, u64), OpenErro
     Ok((chain, end.0, end.1))
 }
 
-/// The number of the last record, by the end of the log alone. Nothing is changed, and damage elsewhere is not seen.
+/// Returns the LSN of the last record by reading only the end of the log. Modifies nothing, and does not detect damage
+/// elsewhere.
 pub(crate) fn last_record(disk: &dyn Disk, store: [u8; 16]) -> Result<u64, OpenError> {
     let survey = survey(disk, store)?;
     let mut last = 0;
@@ -226,7 +230,7 @@ pub(crate) fn last_record(disk: &dyn Disk, store: [u8; 16]) -> Result<u64, OpenE
             break;
         }
     }
-    // An older copy is whole.
+    // Even an older copy of the directory has all records up to its own tail mark, so this is damage.
     if last < survey.synced() {
         return Err(OpenError::damaged(format!("the log ends at record {last}, before its tail mark"), DIR));
     }
@@ -238,7 +242,7 @@ impl Chain {
         Self { key, ledger: Ledger::default(), expected: None, last: None, highest_epoch: 0 }
     }
 
-    /// Takes the records of a segment in, as far as they follow each other; the offset after them.
+    /// Applies a segment's records as long as they are consecutive, and returns the offset after the last one.
     fn follow(&mut self, segment: u64, bytes: &Bytes) -> Result<u64, OpenError> {
         let mut offset = DATA_START as usize;
         while offset < bytes.len() {
@@ -255,11 +259,12 @@ impl Chain {
                 _ => break,
             }
         }
-        // Back from the alignment that led nowhere: the next batch starts at a block in any case.
+        // The offset may have been rounded up past the last record. That is fine, since the next batch starts on a
+        // block boundary.
         Ok((offset as u64).min(bytes.len() as u64))
     }
 
-    /// Whether a valid record at `offset` is the next one.
+    /// Returns whether a valid record at `offset` directly follows the last applied record.
     fn continues(&self, header: &RecordHeader, offset: usize) -> bool {
         let starts_batch = header.delta == 0 && offset as u64 == align(offset as u64);
         let Some(last) = self.last else {
@@ -285,8 +290,8 @@ impl Chain {
         Ok(())
     }
 
-    /// Looks at what stands after the chain's end. Records of an unacked, torn batch may be there, and old ones in a
-    /// segment that was used before; a record of a later batch proves that what is missing was synced.
+    /// Checks the data after the end of the chain. It may contain records of a torn, unacked batch, or old records in a
+    /// recycled segment. A record of a later batch proves that the missing records were synced, which means damage.
     fn check_break(&mut self, rest: &[u8], place: &str) -> Result<(), OpenError> {
         let expected = self.expected.unwrap_or(1);
         let epoch = self.last.map_or(0, |last| last.epoch);
@@ -304,8 +309,9 @@ impl Chain {
     }
 }
 
-/// Makes durable that there is a tail segment: a process that ended while it began the segment may have left its name, or the mark of
-/// the segment before, in memory only. The mark goes into the other slot, so whichever of the two is on the disk says so.
+/// Makes the existence of the last segment durable. A process that died while switching segments may have left the new
+/// file name, or the previous segment's link to it, only in the page cache. The previous segment's header is written to
+/// its other slot, so the link is present whichever slot is on disk.
 fn confirm(disk: &dyn Disk, survey: &Survey, tail: u64) -> io::Result<()> {
     failpoint::io(Point::TailNamed)?;
     disk.sync_dir(DIR)?;
@@ -317,7 +323,7 @@ fn confirm(disk: &dyn Disk, survey: &Survey, tail: u64) -> io::Result<()> {
     file.sync()
 }
 
-/// Writes a segment's records again, as they are.
+/// Rewrites a segment's records unchanged, up to the offset `end`.
 fn rewrite(file: &dyn DiskFile, end: u64) -> io::Result<()> {
     let mut from = DATA_START;
     while from < end {
@@ -328,8 +334,10 @@ fn rewrite(file: &dyn DiskFile, end: u64) -> io::Result<()> {
     Ok(())
 }
 
-/// Writes what was read once more and syncs it, then marks it. A killed process may have left it in memory only; and after
-/// a sync that failed the kernel keeps it in memory as if it were on the disk, so that a sync alone would not write it.
+/// Rewrites and syncs the last segment, and then writes the tail mark.
+///
+/// A killed process may have left the records only in the page cache. After a failed sync the kernel treats those pages
+/// as clean, so another sync would not write them unless they are rewritten.
 fn settle(survey: &Survey, chain: &Chain, segment: u64, offset: u64, witness: &Witness) -> Result<Tail, OpenError> {
     let file = Arc::clone(&survey.files[&segment]);
     let path = segment_name(segment);

@@ -1,8 +1,8 @@
-//! Manages segment files: names them, prepares the next one ahead of need, and recycles old ones.
+//! Manages segment files: names them, prepares the next segment in advance, and recycles old segments.
 //!
-//! Overwriting zeroed blocks syncs thirty times faster than growing a file, so a segment is zeroed and synced before
-//! it is needed. A segment that is not needed any more becomes a spare: its blocks exist already, and the sequence
-//! numbers in what it still holds are too old to be mistaken for records.
+//! Overwriting zeroed blocks syncs thirty times faster than growing a file, so a segment is zeroed and synced before it
+//! is needed. A segment that is no longer needed becomes a spare. Its blocks are already allocated, and its old records
+//! have sequence numbers too low to be mistaken for new records.
 
 use std::io;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -13,18 +13,19 @@ use hansard_failpoint::{self as failpoint, Point};
 use super::format::{BLOCK, SegmentHeader};
 use crate::disk::{Disk, DiskFile};
 
-/// Directory of the log.
+/// The log's subdirectory.
 pub(crate) const DIR: &str = "log";
 
-/// After so long a write of zeros ahead of need the device is left alone for so many times as long: acks wait behind them.
+/// After each write of zeros, background preparation pauses for this multiple of the write's duration, because such
+/// writes delay acks.
 const RESTS: u32 = 3;
 
-/// Path of a segment.
+/// Returns the path of a segment.
 pub(crate) fn segment_name(number: u64) -> String {
     format!("{DIR}/{number:016x}.seg")
 }
 
-/// The number in a segment's file name.
+/// Parses the segment number from a file name.
 pub(crate) fn segment_number(file: &str) -> Option<u64> {
     let hex = file.strip_suffix(".seg")?;
     if hex.len() == 16 { u64::from_str_radix(hex, 16).ok() } else { None }
@@ -34,31 +35,31 @@ fn spare_name(number: u64) -> String {
     format!("{DIR}/{number:016x}.spare")
 }
 
-/// A segment that is ready: its header and name are durable.
+/// A prepared segment, whose header and file name are durable.
 pub(crate) type ReadySegment = (SegmentHeader, Arc<dyn DiskFile>);
 
 #[derive(Default)]
 struct State {
-    /// The segment to make ready.
+    /// The header of the segment to prepare.
     wanted: Option<SegmentHeader>,
     ready: Option<ReadySegment>,
-    /// Segments to make spares of.
+    /// Released segments that are waiting to be recycled.
     retired: Vec<u64>,
     spares: Vec<String>,
     busy: bool,
-    /// Something that the log held must go: nothing is kept to be written over.
+    /// Whether a scrub is in progress. Released segments are then deleted instead of recycled.
     forgetting: bool,
-    /// The writer waits for the segment that is made ready.
+    /// Whether the writer is waiting for the segment that is being prepared.
     awaited: bool,
     stopped: bool,
 }
 
-/// Makes and keeps segments.
+/// Creates and recycles segment files.
 pub(crate) struct Segments {
     disk: Arc<dyn Disk>,
     bytes: u64,
     keep: usize,
-    /// Called when the disk is full; true if that made room.
+    /// Called when the disk is full. Returns whether it freed any space.
     make_room: Box<dyn Fn() -> bool + Send + Sync>,
     /// Whether a thread runs [`work`](Self::work).
     threaded: bool,
@@ -81,14 +82,14 @@ impl Segments {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Takes over what a former life left: spare files, and a segment that was made ready.
+    /// Takes over the spare files and the prepared segment that the previous run left.
     pub(crate) fn adopt(&self, spares: Vec<String>, ready: Option<ReadySegment>) {
         let mut state = self.state();
         state.spares = spares;
         state.ready = ready;
     }
 
-    /// Asks for the segment with this header ahead of need.
+    /// Requests that the segment with this header be prepared in the background.
     pub(crate) fn want(&self, header: SegmentHeader) {
         let mut state = self.state();
         if self.threaded && state.ready.as_ref().is_none_or(|(h, _)| h.segment != header.segment) {
@@ -97,7 +98,7 @@ impl Segments {
         }
     }
 
-    /// The segment with this header, made now if it is not ready.
+    /// Returns the segment with this header, creating it now if it has not been prepared.
     pub(crate) fn take(&self, header: SegmentHeader) -> io::Result<ReadySegment> {
         let mut state = self.state();
         while state.busy {
@@ -116,7 +117,7 @@ impl Segments {
         self.make(header)
     }
 
-    /// Gives segments up that nothing needs; the mark that says so is durable.
+    /// Recycles segments that are no longer needed. The header that releases them must already be durable.
     pub(crate) fn retire(&self, numbers: Vec<u64>) -> io::Result<()> {
         self.state().retired.extend(numbers);
         if self.threaded {
@@ -126,14 +127,14 @@ impl Segments {
         self.recycle()
     }
 
-    /// From now on segments that nothing needs are removed, not kept to be written over: what they held may have been erased since.
-    /// What is kept goes at once, also where it was made ready for the next segment.
+    /// Stops recycling: released segments are deleted from now on, because they may hold erased data. Immediately
+    /// deletes the spares and the prepared next segment, which may have been a spare.
     pub(crate) fn begin_forgetting(&self) -> io::Result<()> {
         let mut state = self.state();
         while state.busy {
             state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
-        // The writer waits meanwhile: it might take what is removed here.
+        // Keep holding the lock, or the writer might take a file that is being deleted.
         state.forgetting = true;
         for spare in std::mem::take(&mut state.spares) {
             self.disk.remove(&spare)?;
@@ -145,35 +146,35 @@ impl Segments {
             self.changed.notify_all();
         }
         self.disk.sync_dir(DIR)?;
-        // The next segment is made here, not while the writer waits for it, and all shards for the writer.
+        // Wait for the next segment here, so that the writer, and with it all shards, does not have to wait for it.
         while !state.stopped && (state.busy || state.wanted.is_some()) {
             state = self.changed.wait(state).unwrap_or_else(PoisonError::into_inner);
         }
         Ok(())
     }
 
-    /// Whether no file is left of the segments below this one, nor of any to be written over.
+    /// Returns whether all segments before `below` and all spares have been deleted.
     pub(crate) fn have_forgotten(&self, below: u64) -> io::Result<bool> {
         let names = self.disk.list(DIR)?;
         let is_old = |name: &String| match segment_number(name) {
             Some(number) => number < below,
-            // One that is being made, of zeros, has such a name too: then it is asked again.
+            // A new segment also has this suffix while it is being zeroed. The caller then simply polls again.
             None => name.ends_with(".spare"),
         };
         Ok(!names.iter().any(is_old))
     }
 
-    /// Whether the log is to go, so that nothing of it may be written again.
+    /// Returns whether a scrub is in progress, during which no entries may be relocated.
     pub(crate) fn are_forgetting(&self) -> bool {
         self.state().forgetting
     }
 
-    /// Segments are kept again.
+    /// Resumes recycling segments.
     pub(crate) fn end_forgetting(&self) {
         self.state().forgetting = false;
     }
 
-    /// The preparing thread: makes segments and spares until [`stop`](Self::stop).
+    /// Runs the background thread, which prepares and recycles segments until [`stop`](Self::stop) is called.
     pub(crate) fn work(&self) {
         loop {
             let mut state = self.state();
@@ -193,7 +194,7 @@ impl Segments {
             let mut state = self.state();
             match made {
                 Some(Ok(ready)) => state.ready = Some(ready),
-                // Tried again, by the writer, when the segment is needed.
+                // The writer retries when it needs the segment.
                 Some(Err(error)) => {
                     tracing::warn!(%error, "failed to prepare the next log segment")
                 }
@@ -205,7 +206,7 @@ impl Segments {
         }
     }
 
-    /// Ends [`work`](Self::work).
+    /// Makes [`work`](Self::work) return.
     pub(crate) fn stop(&self) {
         self.state().stopped = true;
         self.changed.notify_all();
@@ -237,7 +238,8 @@ impl Segments {
         }
     }
 
-    /// The file gets its name only when its header is durable, so a named segment always has one.
+    /// Prepares a segment from a spare or a new file. The file is renamed only once its header is durable, so every
+    /// segment file has a header.
     fn try_make(&self, header: SegmentHeader) -> io::Result<ReadySegment> {
         let spare = self.state().spares.pop();
         let (name, file) = match spare {
@@ -261,7 +263,8 @@ impl Segments {
         Ok((header, file))
     }
 
-    /// Leaves the device to others after a piece of zeros that took so long, unless the writer waits for it.
+    /// Pauses after a write of zeros that lasted `took`, to let other I/O through. Stops early if the writer needs the
+    /// segment.
     fn rest(&self, took: Duration) {
         let unhurried = |state: &mut State| state.busy && !state.awaited && !state.stopped;
         drop(self.changed.wait_timeout_while(self.state(), took * RESTS, unhurried));

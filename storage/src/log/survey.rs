@@ -10,15 +10,15 @@ use crate::codec::CodecError;
 use crate::disk::{Disk, DiskFile};
 use crate::error::OpenError;
 
-/// The files of the log and what their headers say.
+/// The log's files and their headers.
 pub(super) struct Survey {
     pub(super) headers: BTreeMap<u64, SegmentHeader>,
     pub(super) files: BTreeMap<u64, Arc<dyn DiskFile>>,
     pub(super) first_live: u64,
-    /// Segments that were given up before a crash.
+    /// Segments that were released, but not yet deleted before a crash.
     pub(super) leftovers: Vec<String>,
     pub(super) spares: Vec<String>,
-    /// Up to where the log was synced, as the witness has it.
+    /// The tail mark in the witness file.
     witnessed: u64,
 }
 
@@ -43,7 +43,7 @@ impl Survey {
         self.files.last_key_value().map_or(self.first_live, |(number, _)| *number)
     }
 
-    /// The highest tail mark.
+    /// Returns the highest tail mark of all segment headers and the witness file.
     pub(super) fn synced(&self) -> u64 {
         self.headers.values().map(|h| h.synced).fold(self.witnessed, u64::max)
     }
@@ -82,7 +82,7 @@ pub(super) fn survey(disk: &dyn Disk, store: [u8; 16]) -> Result<Survey, OpenErr
     Ok(Survey { headers, files, first_live, leftovers, spares, witnessed })
 }
 
-/// The newer of the two header slots that can be read.
+/// Reads a segment's header from the newer of its valid slots.
 fn header(file: &dyn DiskFile, number: u64, store: [u8; 16]) -> Result<SegmentHeader, OpenError> {
     let path = segment_name(number);
     if file.len() < DATA_START {

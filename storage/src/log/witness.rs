@@ -1,8 +1,9 @@
-//! A second tail mark, in a file of its own.
+//! The witness file: a copy of the tail mark, stored outside the segments.
 //!
-//! The mark in a segment's header goes where the segment goes: an older copy of the last segment looks whole. The witness is
-//! written after each sync, before anybody is told, and is itself synced beside the writer, so that no batch waits for it.
-//! Whatever of it is on the disk is true: after a kill it knows of every batch, after a power cut of those before its last sync.
+//! The tail mark in a segment's header cannot reveal that the segment was replaced by an older copy, which looks
+//! complete. The witness is written after each sync, before any callback runs. It is synced in the background, so that
+//! no batch waits for it. It never overstates the log: after a kill it covers every batch, and after a power failure
+//! the batches before its own last sync.
 
 use std::io;
 use std::sync::Arc;
@@ -15,12 +16,12 @@ use super::segments::DIR;
 use crate::disk::{Disk, DiskFile};
 use crate::error::OpenError;
 
-/// Where it is.
+/// The file's path in the data directory.
 pub(super) const FILE: &str = "log/witness";
 const BYTES: u64 = 2 * BLOCK;
 
-/// Up to where the log was synced, as the witness has it; 0 where there is none that can be read: it guards the log, and is not
-/// guarded itself.
+/// Reads the tail mark from the witness file. Returns 0 if the file is missing or invalid: the witness protects the
+/// log, but its own loss is tolerated.
 pub(crate) fn read(disk: &dyn Disk, store: [u8; 16]) -> Result<u64, OpenError> {
     let failed = || OpenError::io(format!("reading {FILE}"));
     if disk.len(FILE).map_err(failed())? != Some(BYTES) {
@@ -39,16 +40,16 @@ pub(crate) fn read(disk: &dyn Disk, store: [u8; 16]) -> Result<u64, OpenError> {
     Ok(synced)
 }
 
-/// The witness of an open log.
+/// The witness file of an open log.
 pub(crate) struct Witness {
     file: Arc<dyn DiskFile>,
     counter: AtomicU64,
-    /// Whether it was written since it was synced.
+    /// Whether the file has been written since its last sync.
     stale: AtomicBool,
 }
 
 impl Witness {
-    /// The one that is there, or a new one.
+    /// Opens the witness file, or creates it.
     pub(crate) fn open(disk: &dyn Disk) -> io::Result<Self> {
         let file = match disk.len(FILE)? {
             Some(BYTES) => disk.open(FILE)?,
@@ -57,13 +58,13 @@ impl Witness {
                 disk.create(FILE, BYTES, &|_| ())?
             }
         };
-        // Each time: a start that made it may have ended before its name was durable.
+        // Always sync the directory: the run that created the file may have died before its name was durable.
         failpoint::io(Point::WitnessNamed)?;
         disk.sync_dir(DIR)?;
         Ok(Self { file, counter: AtomicU64::new(0), stale: AtomicBool::new(false) })
     }
 
-    /// Says up to where the log is synced. The slot before is kept: a torn write must not take both.
+    /// Writes the tail mark. The two slots alternate, so that a torn write cannot destroy both.
     pub(crate) fn write(&self, mark: SegmentHeader) -> io::Result<()> {
         failpoint::io(Point::WitnessWrite)?;
         let mark = SegmentHeader { counter: self.counter.fetch_add(1, Ordering::Relaxed), ..mark };
@@ -72,7 +73,7 @@ impl Witness {
         Ok(())
     }
 
-    /// Makes it durable.
+    /// Syncs the file if it has been written since the last sync.
     pub(crate) fn sync(&self) -> io::Result<()> {
         if !self.stale.swap(false, Ordering::AcqRel) {
             return Ok(());

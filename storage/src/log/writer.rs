@@ -1,7 +1,7 @@
-//! The one writer of the log: group commit over all shards.
+//! The log's single writer, which does group commit across all shards.
 //!
-//! Everything that waits becomes one write and one sync; then all callbacks run, in order. The first failure is the
-//! last thing the writer does: a failed sync says nothing about what is durable, and neither would a second.
+//! All queued operations are combined into one write and one sync, and then their callbacks run in order. The writer
+//! stops at the first error, because after a failed sync it is unknown what is durable, even if a retry succeeds.
 
 use std::collections::VecDeque;
 use std::io;
@@ -22,21 +22,21 @@ use crate::disk::DiskFile;
 use crate::seal::seal_again;
 use crate::stats::Stats;
 
-/// Log bytes after which the tail mark rides on a batch; when idle it is synced on its own.
+/// The tail mark is written together with a batch once this many log bytes have accumulated. An idle writer syncs it
+/// separately.
 const MARK_EVERY: u64 = 128 << 10;
 
-/// An entry that was written, in the order in which memory forgets them.
+/// A written entry whose frame may still be cached. Entries are evicted in the order in which they were written.
 struct WrittenEntry {
     front: Arc<Front>,
     term: u64,
     index: u64,
 }
 
-/// The writer's own state.
 pub(crate) struct Writer {
     shared: Arc<Shared>,
     file: Arc<dyn DiskFile>,
-    /// Header of the current segment as last written; `synced` and `first_live` are ahead of it.
+    /// The current segment's header as last written. The fields `synced` and `first_live` below may be ahead of it.
     header: SegmentHeader,
     synced: u64,
     first_live: u64,
@@ -50,7 +50,7 @@ pub(crate) struct Writer {
     written: VecDeque<WrittenEntry>,
 }
 
-/// Where the writer goes on.
+/// The end of the log, where the writer resumes.
 pub(crate) struct Tail {
     pub(crate) file: Arc<dyn DiskFile>,
     pub(crate) header: SegmentHeader,
@@ -80,7 +80,7 @@ impl Writer {
         writer
     }
 
-    /// Writes operations in order, in as few syncs as their size allows, and calls back.
+    /// Writes operations in order, with as few syncs as their size allows, and runs their callbacks.
     pub(crate) fn run(&mut self, ops: Vec<Op>) {
         let mut waiting = ops.into_iter();
         while let Some(mut op) = waiting.next() {
@@ -97,7 +97,7 @@ impl Writer {
         }
     }
 
-    /// Syncs the tail mark if it is behind. For when nothing else is to do.
+    /// Syncs the tail mark if it is out of date. Called when the queue is empty.
     pub(crate) fn idle(&mut self) {
         if self.mark_is_stale()
             && self.shared.failed.get().is_none()
@@ -107,7 +107,7 @@ impl Writer {
         }
     }
 
-    /// The mark at the end of the store's life. A failure loses nothing: the log itself is synced.
+    /// Syncs the tail mark when the store closes. A failure loses nothing, because the records are already synced.
     pub(crate) fn last_mark(&mut self) {
         if self.shared.failed.get().is_some() {
             return;
@@ -158,7 +158,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Goes on in another segment, so that all before it can go. Each has its checkpoint.
+    /// Switches to a new segment, so that all earlier segments can be released. Every segment gets a checkpoint, even
+    /// an empty one.
     fn begin_segment(&mut self) -> io::Result<()> {
         self.commit()?;
         if self.offset == DATA_START {
@@ -176,7 +177,7 @@ impl Writer {
         self.put(0, checkpoint, &body);
     }
 
-    /// Whether `size` more bytes fit the segment.
+    /// Returns whether `size` more bytes fit in the current segment.
     fn fits(&self, size: usize) -> bool {
         align(self.offset + (self.buffer.len() + size) as u64) <= self.file.len()
     }
@@ -194,7 +195,7 @@ impl Writer {
         self.staged.push((shard, record, place));
     }
 
-    /// One write, one sync, then everybody is told.
+    /// Writes and syncs the staged records as one batch, and then runs the callbacks.
     fn commit(&mut self) -> io::Result<()> {
         if !self.staged.is_empty() {
             self.write_batch()?;
@@ -236,14 +237,14 @@ impl Writer {
         Ok(())
     }
 
-    /// Puts the batch into the ledger; whether something became needless.
+    /// Applies the written batch to the ledger. Returns whether it may have made earlier records obsolete.
     fn take_in(&mut self) -> bool {
         let mut frees = false;
         let shared = Arc::clone(&self.shared);
         let mut ledger = shared.ledger();
         let mut front: Option<Arc<Front>> = None;
         for (shard, record, place) in self.staged.drain(..) {
-            // What was submitted was checked against the front, which sees the same order.
+            // This cannot fail: each operation was validated against the shard's `Front`, which sees the same order.
             ledger.apply(shard, &record, place).expect("the writer's ledger follows what was submitted");
             frees |= record.frees();
             let last = ledger.shards.get(&shard).map(|s| s.state.last);
@@ -261,7 +262,7 @@ impl Writer {
         frees
     }
 
-    /// Drops the oldest entries from memory while there are too many.
+    /// Evicts the oldest entries from memory while the cache is over its limits.
     fn forget(&mut self) {
         while self.shared.cached_bytes() > self.shared.cache_bytes {
             let Some(oldest) = self.written.pop_front() else {
@@ -269,7 +270,7 @@ impl Writer {
             };
             self.shared.uncache(oldest.front.forget(oldest.term, oldest.index));
         }
-        // Entries that were purged are in the queue still; it must not outgrow what is cached.
+        // Purged entries stay in this queue without using cache bytes, so its length needs its own limit.
         while self.written.len() > self.shared.cached_entries_limit() {
             let Some(oldest) = self.written.pop_front() else {
                 break;
@@ -320,7 +321,7 @@ impl Writer {
         }
     }
 
-    /// Switches to the next segment. Its existence is durable before it gets a record.
+    /// Switches to the next segment, whose existence is made durable before it gets any record.
     ///
     /// Earlier segments are not released here: until the new segment has a durable checkpoint, only they hold the
     /// shards' votes and positions.
@@ -338,7 +339,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Gives up segments at the front of the log in which nothing is live. The mark says so first.
+    /// Releases the oldest segments if they have no live entries. The header that records this is synced first.
     fn release(&mut self) -> io::Result<()> {
         let current = self.header.segment;
         let first = self.shared.ledger().live.first_key_value().map_or(current, |(segment, _)| *segment);
@@ -353,7 +354,8 @@ impl Writer {
         self.shared.segments.retire(gone)
     }
 
-    /// Writes the few live entries of the first segment again, if the log is too long: a quiet shard must not pin it.
+    /// If the log exceeds its target size, copies the oldest segment's few live entries to the end, so that a quiet
+    /// shard does not pin that segment.
     fn relocate(&mut self) -> io::Result<()> {
         if self.shared.log_bytes() <= self.shared.target_bytes
             || self.first_live == self.header.segment
@@ -372,7 +374,7 @@ impl Writer {
     }
 }
 
-/// The live entries of a segment as records to write again; none if they are most of what a segment holds.
+/// Returns operations that copy a segment's live entries, or none if those fill more than a quarter of the segment.
 fn relocations(shared: &Shared, segment: u64) -> io::Result<Vec<Op>> {
     let places = {
         let ledger = shared.ledger();
