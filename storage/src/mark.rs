@@ -4,49 +4,46 @@ use bytes::Bytes;
 
 use crate::codec::{CodecError, Cursor, put_varint};
 
-/// Term and index of an entry, in that order, as consensus compares them.
+/// The term and index of an entry. Tuples compare in the order that Raft requires.
 pub type LogPosition = (u64, u64);
 
-/// What a replica promised in an election.
+/// A replica's Raft vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Default)]
 pub struct Vote {
-    /// The term that was voted in.
+    /// The term of the election.
     pub term: u64,
     /// The node that was voted for.
     pub node: u64,
-    /// Whether a quorum granted it.
+    /// Whether a quorum granted the vote.
     pub committed: bool,
 }
 
-/// The ends of a shard's log.
+/// The first and last positions of a shard's log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct LogBounds {
-    /// The last entry that was purged; entries start right after it.
+    /// The last purged entry. The stored entries start right after it.
     pub purged: Option<LogPosition>,
-    /// The last entry, or the last purged one if there is none after it.
+    /// The last entry, or the last purged entry if the log is empty.
     pub last: Option<LogPosition>,
 }
 
-/// Up to where the log has been applied to the rows, kept in the same write as the rows.
+/// The last log entry that has been applied to the rows. It is stored in the same atomic write as the rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AppliedMark {
-    /// Term of the last applied entry.
     pub term: u64,
-    /// Index of the last applied entry.
     pub index: u64,
-    /// The membership in force there, opaque to storage.
+    /// The Raft membership as of that entry, which is opaque to storage.
     pub membership: Bytes,
 }
 
 const MARK_VERSION: u8 = 1;
 
 impl AppliedMark {
-    /// Term and index.
     pub fn position(&self) -> LogPosition {
         (self.term, self.index)
     }
 
-    /// Canonical bytes: version, term, index (big-endian), length and bytes of the membership.
+    /// Encodes the mark canonically: version, term and index (big-endian), then the length-prefixed membership.
     pub fn encode(&self) -> Vec<u8> {
         let mut out = Vec::with_capacity(1 + 16 + 5 + self.membership.len());
         out.push(MARK_VERSION);
@@ -57,10 +54,10 @@ impl AppliedMark {
         out
     }
 
-    /// Reads what [`encode`](Self::encode) wrote, with nothing left over.
+    /// Decodes the output of [`encode`](Self::encode).
     ///
     /// # Errors
-    /// Bytes that are short, long or of another version.
+    /// Fails if the input is truncated, has trailing bytes, or has another version.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut cursor = Cursor::new(bytes);
         cursor.version(MARK_VERSION)?;

@@ -15,14 +15,14 @@ use crate::identity::Identity;
 use crate::seal::{Keyring, Sealer, opened};
 use crate::state::directory::{self, Keyspace, PREFIX, row_key};
 
-/// A data directory that is opened read-only. No node can start on it while this is held.
+/// A data directory that is open read-only. No node can start on it while this value exists.
 pub struct OfflineStore {
     identity: Identity,
     shards: BTreeMap<ShardId, OfflineRows>,
     _lock: Option<Box<dyn DiskLock>>,
 }
 
-/// The rows of one shard, up to the last flush: what came later is in the node's log alone, and in its rows after its next start.
+/// The rows of one shard as of the last flush. Later changes exist only in the log until the node starts again.
 #[derive(Clone)]
 pub struct OfflineRows {
     view: Arc<dyn View>,
@@ -31,16 +31,16 @@ pub struct OfflineRows {
 }
 
 impl OfflineStore {
-    /// Opens a directory, with the cluster's keys if it is sealed; none if it is no node's.
+    /// Opens a directory. `keys` is required if it is encrypted. Returns `None` if it is not a node's data directory.
     ///
     /// # Errors
-    /// A node runs on it, it can't be read, or it needs a key that is not there.
+    /// Fails if a node is running on the directory, if it cannot be read, or if a required key is missing.
     pub fn open(dir: &Path, keys: Option<&Keyring>) -> Result<Option<Self>, OpenError> {
         let disk: Arc<dyn Disk> = Arc::new(RealDisk::new(dir));
         let Some(identity) = Identity::read(disk.as_ref())? else { return Ok(None) };
         let lock = match disk.lock("LOCK") {
             Ok(None) => return Err(OpenError::Locked(dir.to_owned())),
-            // Nobody runs on a copy that can't be written to.
+            // No lock is needed, because no node can run on a read-only copy.
             Err(error) if matches!(error.kind(), ErrorKind::ReadOnlyFilesystem | ErrorKind::PermissionDenied) => None,
             lock => lock.map_err(OpenError::io("locking the data directory"))?,
         };
@@ -58,12 +58,11 @@ impl OfflineStore {
         Ok(Some(Self { identity, shards, _lock: lock }))
     }
 
-    /// Whose directory it is.
     pub fn identity(&self) -> &Identity {
         &self.identity
     }
 
-    /// All shards that are there.
+    /// Returns all shards in the directory.
     pub fn shards(&self) -> &BTreeMap<ShardId, OfflineRows> {
         &self.shards
     }

@@ -25,20 +25,19 @@ use crate::state::tables::Tables;
 use crate::stats::Stats;
 use crate::store::Inner;
 
-/// An open directory.
 pub(crate) struct OpenedDirectory {
     pub(crate) inner: Inner,
 }
 
-/// What is to be done to a shard before it is used.
+/// The repair that a shard needs before it can be used.
 enum Repair {
-    /// Nothing.
     None,
-    /// Reset the log to the rows: they are ahead of it, and nothing the log ever held is missing.
+    /// Reset the log to the applied position. The rows are ahead of the log, but the log has lost no entries.
     Reset(LogPosition),
-    /// It was being removed.
+    /// Finish an interrupted removal.
     Remove,
-    /// The rows are of a replica that was removed, the log is of the next one, and has all of it.
+    /// Drop the rows and rebuild them from the log. The rows belong to a removed replica, but the log belongs to its
+    /// successor and is complete.
     Replay,
 }
 
@@ -98,7 +97,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
     tables.sweep().map_err(unreadable)?;
     if known.is_none() {
         tables.flush().map_err(unreadable)?;
-        // Last: from now on a missing log is a damaged one.
+        // Write `IDENTITY` last: once it exists, a missing log counts as damage.
         identity.write(disk.as_ref()).map_err(OpenError::io("writing IDENTITY"))?;
         failpoint::pass(Point::IdentityWritten);
     }
@@ -150,7 +149,7 @@ fn unreadable(error: StoreError) -> OpenError {
     }
 }
 
-/// The shards the state has, once it is sure that the state is this store's.
+/// Checks that the state belongs to this store, and returns its shards.
 fn read_directory(state: &dyn View, identity: &Identity) -> Result<Vec<(ShardId, ListedShard)>, OpenError> {
     let row = state.get(&directory::store_key())?;
     if let Some(row) = row {
@@ -165,8 +164,8 @@ fn read_directory(state: &dyn View, identity: &Identity) -> Result<Vec<(ShardId,
     directory::list(state).map_err(unreadable)
 }
 
-/// The shards of a state without IDENTITY: none. It may be that of a start which ended before the directory had one; what it
-/// says of the store is written anew.
+/// Checks that the state of a directory without `IDENTITY` has no cluster and no shards. An interrupted first start may
+/// have left a store id there, which is overwritten.
 fn expect_unused(state: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, OpenError> {
     let row = state.get(&directory::store_key())?;
     let cluster = row.map(|row| directory::read_store_row(&row)).transpose().map_err(|e| unreadable(e.into()))?;
@@ -177,7 +176,7 @@ fn expect_unused(state: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, OpenEr
     Ok(listed)
 }
 
-/// Compares log and state, shard by shard.
+/// Compares the log with the state for each shard, and returns the repairs that are needed.
 fn compare(
     ledger: &Ledger,
     listed: &[(ShardId, ListedShard)],
@@ -189,8 +188,8 @@ fn compare(
         let id = shard.state.id;
         let listed = state.get(&id).copied();
         if listed.is_some_and(|l| l.row.removed) {
-            // The mark may have outlived the removal, where the program before kept it unflushed, and the log be that of the next
-            // replica. Not if the log was purged: a flush came before that.
+            // An older release did not flush after a removal, so the `removed` flag may be stale and the log may belong
+            // to the next replica. That is impossible if the log was purged, because a purge follows a flush.
             let is_it = formers.get(&id).is_some_and(|former| former.number == shard.state.number);
             let gone = is_it || shard.state.purged.is_some();
             repairs.insert(id, if gone { Repair::Remove } else { Repair::Replay });
@@ -236,14 +235,14 @@ fn compare(
         } else if let Some(mark) = &listed.mark {
             repairs.insert(*id, Repair::Reset(mark.position()));
         } else {
-            // Its creation did not reach the log, so nothing was promised.
+            // The shard's creation never reached the log, so it has no vote or acked entry to preserve.
             repairs.insert(*id, Repair::Remove);
         }
     }
     Ok(repairs)
 }
 
-/// Puts log and state together, and does the repairs.
+/// Combines the log and the state into shard handles, and performs the repairs.
 fn assemble(
     log: &Arc<NodeLog>,
     tables: &Arc<Tables>,
@@ -256,7 +255,7 @@ fn assemble(
     for front in fronts.values() {
         let former = formers.get(&front.id).filter(|former| former.number != front.number);
         if let Some(vote) = former.and_then(|former| front.follows(former)) {
-            // Its creation reached the log, the vote beside it did not.
+            // The shard's creation reached the log, but the inherited vote that follows it did not.
             let (done, saved) = Durable::new(log);
             log.save_vote(front, vote, done);
             saved.wait().map_err(|e| StoreError::Log(e.to_string()))?;
@@ -274,7 +273,7 @@ fn assemble(
                     log.remove(front, done);
                     removed.wait().map_err(|e| StoreError::Log(e.to_string()))?;
                 }
-                // What came of a snapshot for it is swept.
+                // `sweep` drops the shard's partial snapshots later.
                 tables.finish_remove(id, listed.row.keyspace, Vec::new())?;
                 removed_any = true;
             }

@@ -11,80 +11,82 @@ use crate::engine::{Engine, RocksEngine, RocksOptions, View};
 use crate::error::OpenError;
 use crate::seal::Keyring;
 
-/// Called once when a write or a sync failed, with what failed. Production logs it and aborts.
+/// Called with a description of the error when a write or sync fails. In production, it logs the error and aborts.
 pub type FatalHook = Arc<dyn Fn(&str) + Send + Sync>;
 
-/// Looks at a state before anything in it is changed.
+/// Validates the state before anything in it is modified.
 pub type CheckState<'a> = dyn FnMut(&dyn View) -> Result<(), OpenError> + 'a;
 
-/// Opens the state engine, once the check has accepted what it holds; until then nothing may change on the disk. Called after the
-/// lock was taken and the log was read.
+/// Opens the state engine. It must not modify the disk until the check has accepted the state. Called after the
+/// directory has been locked and the log has been read.
 pub type OpenEngine = Box<dyn FnOnce(&mut CheckState<'_>) -> Result<Arc<dyn Engine>, OpenError> + Send>;
 
-/// Ids a new directory gets; drawn by the caller, so that storage needs no dice.
+/// The ids for a new directory. The caller generates them, so that storage needs no source of randomness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FreshIdentity {
-    /// Random id of the store.
+    /// The store's random id.
     pub store: [u8; 16],
-    /// Random id of the node, never used before.
+    /// The node's random id, which must never have been used before.
     pub node: u64,
 }
 
-/// Who runs the log writer.
+/// How the log writer is run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriterMode {
-    /// Threads of the store's own write the log, prepare segments and flush. Production.
+    /// The store's own threads write the log, prepare segments and flush. Used in production.
     Thread,
-    /// The submitting call writes, syncs and calls back before it returns. No threads: deterministic.
+    /// The submitting call writes, syncs and runs the callback before it returns. Deterministic, without threads.
     Inline,
-    /// Work waits until [`Store::pump`](crate::Store::pump). No threads: deterministic, with group commit.
+    /// Operations wait until [`Store::pump`](crate::Store::pump) is called. Deterministic, without threads, and with
+    /// group commit.
     Manual,
 }
 
 /// Sizes and limits of a store.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The data directory, for messages and for [`Seams::real`].
+    /// The data directory. Used in error messages and by [`Seams::real`].
     pub dir: PathBuf,
-    /// Ids for a directory that is new.
+    /// The ids to use if the directory is new.
     pub fresh: FreshIdentity,
     /// The cluster the directory must belong to, if known. A directory without a cluster is accepted.
     pub cluster: Option<ClusterId>,
-    /// The cluster's keys, with which everything that holds texts is sealed; none: all is in the clear.
+    /// The cluster keys that encrypt all data containing text. `None` disables encryption.
     pub keys: Option<Arc<Keyring>>,
-    /// Bytes of a log segment, a multiple of 4 KiB.
+    /// The size of a log segment. Must be a multiple of 4 KiB.
     pub segment_bytes: u64,
-    /// Log size above which entries that pin old segments are written again at the end, in bytes.
+    /// The log size above which entries that pin old segments are copied to the end of the log.
     pub log_target_bytes: u64,
-    /// Zeroed or used segments kept ready, so that segments need not be made anew.
+    /// The number of zeroed or used segments that are kept for reuse.
     pub spare_segments: usize,
-    /// Operations that may wait for the writer before submitters block.
+    /// The number of queued operations at which submitters block.
     pub queue_operations: usize,
-    /// Bytes that may wait for the writer before submitters block.
+    /// The size of queued operations at which submitters block.
     pub queue_bytes: usize,
-    /// Most bytes that one synced write covers.
+    /// The maximum size of one synced write.
     pub batch_bytes: usize,
-    /// Memory for recent entries of all shards, in bytes. Entries on their way to the disk come on top.
+    /// The cache size for recent entries of all shards. Entries that are not on disk yet may exceed it.
     pub tail_cache_bytes: usize,
-    /// How long the writer is idle before it syncs the tail mark on its own.
+    /// How long the writer must be idle before it syncs the tail mark separately.
     pub idle_mark_after: Duration,
-    /// State bytes written since the last flush that start one in the background.
+    /// A background flush starts once this many bytes have been written to the state since the last flush.
     pub flush_after_bytes: u64,
-    /// Log bytes written since the last flush that start one, which bounds the replay at start.
+    /// A background flush starts once this many bytes have been written to the log since the last flush. This bounds
+    /// the replay at start.
     pub flush_after_log_bytes: u64,
-    /// Bytes of the ballast file, freed when the disk is nearly full. 0 means none.
+    /// The size of the ballast file, which is deleted when the disk is nearly full. 0 disables it.
     pub ballast_bytes: u64,
-    /// Below this much free space (bytes) the store is not `accepting`.
+    /// With fewer free bytes than this, the store stops accepting proposals.
     pub stop_accepting_below: u64,
-    /// Below this much free space (bytes) the ballast is freed.
+    /// With fewer free bytes than this, the ballast file is deleted.
     pub free_ballast_below: u64,
-    /// Below this much free space (bytes) the node ends, and does not start. It is more than what is written until somebody looks again:
-    /// rows of the state that wait in memory, and the next segment of the log.
+    /// With fewer free bytes than this, the node exits and refuses to start. It exceeds what can be written between two
+    /// checks: the state's buffered rows and the next log segment.
     pub end_below: u64,
 }
 
 impl Options {
-    /// Production's defaults for `dir`.
+    /// Returns the production defaults for `dir`.
     pub fn new(dir: impl Into<PathBuf>, fresh: FreshIdentity) -> Self {
         const MIB: u64 = 1 << 20;
         Self {
@@ -109,7 +111,7 @@ impl Options {
         }
     }
 
-    /// Small sizes, for tests: 64 KiB segments, no ballast, accepts on any disk.
+    /// Returns small sizes for tests: 64 KiB segments, no ballast, and no free space thresholds.
     pub fn small(dir: impl Into<PathBuf>, fresh: FreshIdentity) -> Self {
         Self {
             segment_bytes: 64 << 10,
@@ -127,20 +129,20 @@ impl Options {
     }
 }
 
-/// What the store stands on.
+/// The store's dependencies, which tests and the simulator replace.
 pub struct Seams {
-    /// Files of the log, lock and identity.
+    /// Holds the log, the lock file and the identity.
     pub disk: Arc<dyn Disk>,
-    /// Opens the engine of the tables.
+    /// Opens the engine that stores the tables.
     pub engine: OpenEngine,
-    /// Who runs the writer.
     pub writer: WriterMode,
-    /// Called when a write or a sync failed.
+    /// Called when a write or sync fails.
     pub fatal: FatalHook,
 }
 
 impl Seams {
-    /// Production: the file system, RocksDB in `state/`, threads, abort on a storage error.
+    /// Returns the production setup: the real file system, RocksDB in `state/`, threads, and an abort on storage
+    /// errors.
     pub fn real(options: &Options, rocks: RocksOptions) -> Self {
         let state = options.dir.join("state");
         Self {
@@ -152,12 +154,12 @@ impl Seams {
     }
 }
 
-/// What an operator does when it happens again and again.
+/// The advice for the operator after a fatal storage error.
 const ADVICE: &str = "check the disk and its free space, then restart the node. If it fails again and `hansard cluster status` shows \
      a leader for every shard, start the node on a healthy disk with --rejoin and its id, which moves the old data \
      aside";
 
-/// Ends the process: after a failed write or sync nothing that memory says can be trusted to be on disk.
+/// Aborts the process. After a failed write or sync, the in-memory state may no longer match the disk.
 fn abort(what: &str) {
     tracing::error!(what, advice = ADVICE, "storage failed, exiting");
     eprintln!("hansard: storage failed, exiting: {what}; {ADVICE}");

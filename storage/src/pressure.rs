@@ -1,9 +1,9 @@
 //! Monitors free disk space, and restricts writing as it runs out.
 //!
-//! Below the first threshold the node accepts no proposals and no snapshots, and compactions wait while they would use
-//! up the remaining space (`engine::RocksEngine`). Entries that other nodes replicate are still written, in the end
-//! into the space freed by giving up the ballast file. Below the last threshold the node exits, before a write of
-//! RocksDB's manifest can meet a full disk: retrying that write can lose the manifest, and with it the node's copy.
+//! Below the first threshold the node accepts no proposals and no snapshots, and compactions pause if they would use up
+//! the remaining space (`engine::RocksEngine`). Entries that other nodes replicate are still written, eventually into
+//! the space freed by deleting the ballast file. Below the last threshold the node exits before a write of RocksDB's
+//! manifest can hit a full disk. Retrying that write can lose the manifest, and with it the node's data.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -17,21 +17,21 @@ use crate::stats::Stats;
 
 const BALLAST: &str = "BALLAST";
 
-/// How many times the room below which no proposals are taken is left to them, and to compactions, by work that can wait.
+/// Deferrable work runs only while the free space is at least this multiple of the threshold for accepting proposals.
+/// The rest is reserved for proposals and compactions.
 const AMPLE: u64 = 4;
 
-/// The disk at the last probe.
+/// The state of the disk at the last probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StorePressure {
-    /// Bytes that can still be written.
     pub free_bytes: u64,
-    /// Whether new proposals may be taken. Votes and what replication demands are written all the same.
+    /// Whether new proposals may be accepted. Votes and replicated entries are written regardless.
     pub accepting: bool,
-    /// Whether the ballast file is in place.
+    /// Whether the ballast file exists.
     pub ballast: bool,
 }
 
-/// Watches free space; holds a file that can be given up when it runs out.
+/// Monitors free space, and manages the ballast file, which reserves space for when the disk is nearly full.
 pub(crate) struct SpaceMonitor {
     disk: Arc<dyn Disk>,
     ballast_bytes: u64,
@@ -62,12 +62,12 @@ impl SpaceMonitor {
         *self.now.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether there is room for work that can wait, and that takes some until compactions give it back.
+    /// Returns whether there is enough space for deferrable work, which uses extra space until compactions reclaim it.
     pub(crate) fn is_ample(&self) -> bool {
         self.pressure().free_bytes >= self.stop_below.saturating_mul(AMPLE)
     }
 
-    /// Whether there is room to start: what a start writes, it writes before anybody watches.
+    /// Checks that there is enough space to start. The writes during a start happen before the monitoring thread runs.
     pub(crate) fn check(&self) -> Result<(), OpenError> {
         self.probe();
         match self.pressure().free_bytes {
@@ -76,7 +76,7 @@ impl SpaceMonitor {
         }
     }
 
-    /// Looks at the disk, and ends the node if next to nothing is left.
+    /// Probes the disk, and calls the fatal hook if the free space is below the exit threshold.
     pub(crate) fn watch(&self, fatal: &FatalHook) {
         self.probe();
         let free = self.pressure().free_bytes;
@@ -91,7 +91,7 @@ impl SpaceMonitor {
         free.inspect_err(|error| tracing::warn!(%error, "failed to determine free disk space")).ok()
     }
 
-    /// Looks at the disk; gives the ballast up, or puts it back, as the thresholds say.
+    /// Measures the free space, and deletes or recreates the ballast file according to the thresholds.
     pub(crate) fn probe(&self) {
         let Some(mut free) = self.free() else { return };
         let had_ballast = self.pressure().ballast;
@@ -123,7 +123,8 @@ impl SpaceMonitor {
         }
     }
 
-    /// Gives the ballast up so that votes, marks and the next segment still fit; whether there was any.
+    /// Deletes the ballast file, so that votes, tail marks and the next segment still fit. Returns whether that freed
+    /// space.
     pub(crate) fn free_ballast(&self) -> bool {
         let mut now = self.now.lock().unwrap_or_else(PoisonError::into_inner);
         now.accepting = false;

@@ -1,4 +1,4 @@
-//! Reads a data directory's identity and lives without opening it.
+//! Reads a data directory's identity and incarnations without opening the store.
 
 use crate::disk::Disk;
 use crate::error::OpenError;
@@ -6,22 +6,21 @@ use crate::identity::Identity;
 use crate::lives::Lives;
 use crate::log;
 
-/// What can be read of a data directory without opening or changing it.
+/// The information that can be read from a data directory without opening or modifying it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Preview {
-    /// Whose it is.
     pub identity: Identity,
-    /// The node's lives, and what it has noted of others'.
+    /// The node's own incarnations, and those that it has recorded for its peers.
     pub lives: Lives,
-    /// The number of the log's last record.
+    /// The sequence number of the log's last record.
     pub found: u64,
 }
 
 impl Preview {
-    /// Looks at a directory; none if it is new, or in use.
+    /// Reads the preview of a directory. Returns `None` if the directory is new or in use.
     ///
     /// # Errors
-    /// What it says can't be read. Opening it tells more.
+    /// Fails if the files cannot be read. Opening the store gives a more detailed error.
     pub fn of(disk: &dyn Disk) -> Result<Option<Self>, OpenError> {
         let Some(identity) = Identity::read(disk)? else { return Ok(None) };
         let Some(_lock) = disk.lock("LOCK").map_err(OpenError::io("locking the data directory"))? else {

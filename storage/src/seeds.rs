@@ -4,7 +4,7 @@ use crate::codec::{CodecError, Cursor};
 use crate::disk::Disk;
 use crate::error::OpenError;
 
-/// File name in the data directory. Programs that do not know it pass over it.
+/// The file's name in the data directory. Older releases ignore the file.
 pub(crate) const FILE: &str = "SEEDS";
 const MAGIC: &[u8; 8] = b"HANSARDK";
 const VERSION: u8 = 1;
@@ -12,9 +12,9 @@ const VERSION: u8 = 1;
 /// Seeds of Ed25519 keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub struct Seeds {
-    /// Of the newest key.
+    /// The seed of the newest key.
     pub newest: [u8; 32],
-    /// Of the one before, by which others know that the newest is this node's.
+    /// The seed of the previous key, with which the node proves to others that the newest key is its own.
     pub before: Option<[u8; 32]>,
 }
 
@@ -25,7 +25,7 @@ impl std::fmt::Debug for Seeds {
 }
 
 impl Seeds {
-    /// `magic ‖ version ‖ newest ‖ has one before ‖ that ‖ CRC32C`
+    /// Encodes `magic ‖ version ‖ newest ‖ has previous ‖ [previous] ‖ CRC32C`.
     fn encode(&self) -> Vec<u8> {
         let mut out = MAGIC.to_vec();
         out.push(VERSION);
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn golden() {
+    fn seeds_encoding_matches_golden_file() {
         let one = Seeds { newest: [0x11; 32], before: None };
         crate::golden::check("seeds", &Seeds { before: Some([0x22; 32]), ..one }.encode());
         for seeds in [one, Seeds { before: Some([0x22; 32]), ..one }] {

@@ -1,4 +1,4 @@
-//! One shard of the store: its log, its rows, its snapshots.
+//! One shard of the store: its log, rows and snapshots.
 
 use std::future::Future;
 use std::io;
@@ -20,7 +20,7 @@ use crate::mark::{LogBounds, LogPosition, Vote};
 use crate::snapshot::{self, CHUNK_BYTES, ChunkPrint, Partial, SnapshotReader, SnapshotSource, SnapshotWriter};
 use crate::state::ShardRows;
 
-/// A shard. Clones share it.
+/// A handle to a shard. Clones refer to the same shard.
 #[derive(Clone)]
 pub struct ShardStore {
     pub(crate) log: Arc<NodeLog>,
@@ -29,53 +29,52 @@ pub struct ShardStore {
 }
 
 impl ShardStore {
-    /// The shard's id.
     pub fn id(&self) -> ShardId {
         self.rows.shard.id
     }
 
-    /// Its part of the log.
+    /// Returns the shard's part of the node's log.
     pub fn log(&self) -> ShardLog {
         ShardLog { log: Arc::clone(&self.log), rows: self.rows.clone() }
     }
 
-    /// Its rows.
     pub fn rows(&self) -> ShardRows {
         self.rows.clone()
     }
 
-    /// The highest feature level of anything in the directory.
+    /// Returns the highest feature level of any data in the directory.
     pub fn level(&self) -> u64 {
         self.identity.level()
     }
 
-    /// To be called before anything of a feature level is written, so that no program reads it which cannot serve it.
-    /// Waits for the disk the first time.
+    /// Raises the directory's feature level. Call it before writing any data of that level, so that older releases
+    /// refuse the directory. Blocks on the disk if the level rises.
     ///
     /// # Errors
-    /// IDENTITY could not be written; the fatal hook was called.
+    /// Fails if `IDENTITY` cannot be written, after calling the fatal hook.
     pub fn raise_level(&self, level: u64) -> Result<(), StoreError> {
         self.identity.raise(level)
     }
 
-    /// A snapshot of the rows as they are now; later commits don't change it.
+    /// Takes a snapshot of the current rows, which later commits do not change.
     ///
     /// # Errors
-    /// Nothing was applied yet, or the engine failed.
+    /// Fails if no entry has been applied yet, or if the engine fails.
     pub fn snapshot(&self) -> Result<SnapshotReader, SnapshotError> {
         Ok(SnapshotSource::new(self.rows.view()?, CHUNK_BYTES)?.reader())
     }
 
-    /// The same in chunks of about so many bytes: the smaller they are, the more of them another replica finds among its own rows; see
-    /// [`same_chunk`](Self::same_chunk).
+    /// Like [`snapshot`](Self::snapshot), but with chunks of about `chunk_bytes`. The smaller the chunks, the more of
+    /// them the receiver can rebuild from its own rows; see [`rebuild_chunk`](Self::rebuild_chunk).
     ///
     /// # Errors
-    /// Nothing was applied yet, or the engine failed.
+    /// Fails if no entry has been applied yet, or if the engine fails.
     pub fn snapshot_in(&self, chunk_bytes: usize) -> Result<Arc<SnapshotSource>, SnapshotError> {
         SnapshotSource::new(self.rows.view()?, chunk_bytes)
     }
 
-    /// Up to which row there are others that a snapshot's may be compared with, by its key led by its table; empty: there are none.
+    /// Returns the table-prefixed key up to which this node has rows that may match a snapshot's chunks. Empty if it
+    /// has no such rows.
     pub fn comparable(&self) -> Vec<u8> {
         match self.rows.applied() {
             Some(_) => vec![u8::MAX],
@@ -83,54 +82,55 @@ impl ShardStore {
         }
     }
 
-    /// A chunk of a snapshot, made of the rows that are here, if they are the same: of a snapshot that was not taken in to its end, or the
-    /// shard's own, from whatever time and leader. Its hash proves it.
+    /// Tries to rebuild a snapshot chunk from local rows: the shard's own, or those of an unfinished snapshot from any
+    /// leader. Returns the chunk only if its hash matches the fingerprint.
     ///
     /// # Errors
-    /// The engine failed; the fatal hook was called.
+    /// Fails if the engine fails, after calling the fatal hook.
     pub fn same_chunk(&self, print: &ChunkPrint) -> Result<Option<Bytes>, StoreError> {
         snapshot::same_chunk(self, print)
     }
 
-    /// Whether the log may go on to be kept for somebody who catches up: as long as it takes no more of the disk than it leaves free. The
-    /// other half is for the state, which grows meanwhile, and for what its compactions write before they give anything back.
+    /// Returns whether the log may keep growing for a replica that is catching up, which holds while the log is no
+    /// larger than the free disk space. The other half of the space is for the growing state and its compactions.
     pub fn has_room_for_log(&self) -> bool {
         let stats = self.rows.tables.stats();
         stats.log_bytes.load(Ordering::Relaxed) <= stats.free_bytes.load(Ordering::Relaxed)
     }
 
-    /// Takes a snapshot in beside the rows, from its first chunk on. What is here of another one goes.
+    /// Starts receiving a snapshot from its first chunk, alongside the current rows. An earlier partial snapshot can no
+    /// longer be resumed.
     ///
     /// # Errors
-    /// Another one is being installed, or the engine failed.
+    /// Fails if another snapshot is being installed, or if the engine fails.
     pub fn install(&self) -> Result<SnapshotWriter, SnapshotError> {
         SnapshotWriter::new(self.clone())
     }
 
-    /// The snapshot of which some chunks are here and that is not installed. It outlives a crash as far as it was flushed.
+    /// Returns the partly received snapshot, if any. Its flushed chunks survive a crash.
     pub fn partial(&self) -> Option<Partial> {
         self.rows.shard.unfinished.partial().map(|row| row.partial())
     }
 
-    /// Goes on with that snapshot after what is here.
+    /// Resumes receiving the partial snapshot after its last stored chunk.
     ///
     /// # Errors
-    /// It is not what is here, or it is being taken in.
+    /// Fails if `partial` does not match the stored snapshot, or if a snapshot is already being received.
     pub fn resume(&self, partial: Partial) -> Result<SnapshotWriter, SnapshotError> {
         SnapshotWriter::resume(self.clone(), partial)
     }
 
-    /// Drops what is here of that snapshot, unless more of it is being taken in.
+    /// Drops the partial snapshot, unless it has advanced or is being received.
     ///
     /// # Errors
-    /// The engine failed; the fatal hook was called.
+    /// Fails if the engine fails, after calling the fatal hook.
     pub fn abandon(&self, partial: Partial) -> Result<(), SnapshotError> {
         snapshot::abandon(self, partial)
     }
 }
 
-/// Resolves once an operation is durable. The operation was queued before this was returned: dropping it cancels
-/// nothing.
+/// A future that resolves once an operation is durable. The operation is already queued, so dropping this does not
+/// cancel it.
 #[must_use = "the operation is durable only when this resolves"]
 pub struct Durable {
     receiver: oneshot::Receiver<io::Result<()>>,
@@ -145,16 +145,16 @@ impl Durable {
     pub(crate) fn new(log: &Arc<NodeLog>) -> (Done, Self) {
         let (sender, receiver) = oneshot::channel();
         let done = Box::new(move |outcome| {
-            // Nobody may be waiting any more; the operation is durable all the same.
+            // The receiver may have been dropped, which does not affect the operation.
             let _ = sender.send(outcome);
         });
         (done, Self { receiver, log: Arc::clone(log) })
     }
 
-    /// Blocks the thread until it is durable; without a writer thread, runs the writer.
+    /// Blocks until the operation is durable. Without a writer thread, this runs the writer.
     ///
     /// # Errors
-    /// The log failed: the outcome is unknown, and the fatal hook was called.
+    /// Fails if the log has failed. The outcome is then unknown, and the fatal hook has been called.
     pub fn wait(mut self) -> io::Result<()> {
         self.log.pump();
         let waker = Arc::new(Unpark(std::thread::current())).into();
@@ -185,7 +185,7 @@ impl Future for Durable {
     }
 }
 
-/// A shard's part of the node's log. Operations of one shard take effect in the order of the calls. Clones share it.
+/// A shard's part of the node's log. A shard's operations take effect in call order. Clones refer to the same log.
 #[derive(Clone)]
 pub struct ShardLog {
     log: Arc<NodeLog>,
@@ -197,27 +197,28 @@ impl ShardLog {
         &self.rows.front
     }
 
-    /// Ends of the log, entries that are not durable yet included.
+    /// Returns the log's bounds, including entries that are not durable yet.
     pub fn bounds(&self) -> LogBounds {
         self.front().bounds()
     }
 
-    /// The vote saved last.
+    /// Returns the most recently saved vote.
     pub fn vote(&self) -> Option<Vote> {
         self.front().vote()
     }
 
-    /// Where the log of a replica ended that was on this node before, until this one has come as far. What was acked up to there may
-    /// have counted on this node, so whoever lacks it must not be elected with its vote.
+    /// Returns the last log position of this shard's previous replica on this node, until this replica has caught up to
+    /// it. Entries up to there may have been committed with this node's ack, so it must not vote for a candidate that
+    /// lacks them.
     pub fn floor(&self) -> Option<LogPosition> {
         self.front().floor()
     }
 
-    /// Appends entries. They are readable on return; `done` is called on the writer's thread once they are durable,
-    /// after everything submitted before. Blocks while the writer's queue is full.
+    /// Appends entries, which are readable as soon as this returns. `done` is called on the writer's thread once they
+    /// and all earlier operations are durable. Blocks while the writer's queue is full.
     ///
     /// # Panics
-    /// If the entries leave a hole or go back in term, or one is longer than a quarter of a log segment.
+    /// If the entries leave a gap or their term decreases, or if an entry is larger than a quarter of a log segment.
     pub fn append(&self, entries: &[LogEntry], done: Done) {
         self.log.append(self.front(), entries, done);
     }
@@ -236,22 +237,22 @@ impl ShardLog {
         durable
     }
 
-    /// Drops the entries after `last`; all of them if `None`. Wait for the result before applying the entries that
-    /// replace them. Otherwise a power failure can leave rows that contradict the log.
+    /// Drops the entries after `last`, or all entries if it is `None`. Wait for the result before applying the entries
+    /// that replace them. Otherwise a power failure can leave rows that contradict the log.
     ///
     /// # Panics
-    /// If `last` was purged.
+    /// If `last` has been purged.
     pub fn truncate_after(&self, last: Option<u64>) -> Durable {
         let (done, durable) = Durable::new(&self.log);
         self.log.truncate_after(self.front(), last, done);
         durable
     }
 
-    /// Drops the entries up to `upto`. If the log does not have that entry, all entries go and the log continues
-    /// after `upto`.
+    /// Drops the entries up to `upto`. If the log does not contain that entry, all entries are dropped and the log
+    /// continues after `upto`.
     ///
     /// # Panics
-    /// If the rows are not durable up to there: entries that a restart would need must stay.
+    /// If the rows are not durable up to `upto`, because a restart would need those entries.
     pub fn purge(&self, upto: LogPosition) -> Durable {
         let durable = self.rows.durable();
         assert!(
@@ -265,11 +266,11 @@ impl ShardLog {
         durable
     }
 
-    /// Entries `from..to`: at least one if there is one at `from`, then as many as fit `max_bytes` of frames. Ends
-    /// early where the log does. Reads the disk for entries that are no longer in memory.
+    /// Reads the entries `from..to`, up to `max_bytes` of frames but at least one if `from` exists. Stops at the end of
+    /// the log. Entries that are no longer cached are read from disk.
     ///
     /// # Errors
-    /// The disk failed, or an entry is damaged: stop the node.
+    /// Fails if the disk fails or an entry is corrupt. The node must then stop.
     pub fn read(&self, from: u64, to: u64, max_bytes: usize) -> io::Result<Vec<LogEntry>> {
         self.log.read(self.front(), from, to, max_bytes)
     }

@@ -6,20 +6,20 @@ use crate::durations::Durations;
 
 macro_rules! stats {
     ($($(#[$doc:meta])* $name:ident),* $(,)?) => {
-        /// Counters and gauges, updated as things happen.
+        /// The store's counters and gauges.
         #[derive(Debug, Default)]
         pub struct Stats {
             $($(#[$doc])* pub $name: AtomicU64,)*
-            /// How long the syncs of log files took.
+            /// The durations of log file syncs.
             pub sync_durations: Durations,
         }
 
-        /// Their values at one moment.
+        /// A copy of the counters and gauges.
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
         pub struct StatsView { $($(#[$doc])* pub $name: u64,)* }
 
         impl Stats {
-            /// Reads every value; not a consistent cut.
+            /// Reads all values. They are not read atomically as a group.
             pub fn view(&self) -> StatsView {
                 StatsView { $($name: self.$name.load(Ordering::Relaxed),)* }
             }
@@ -28,27 +28,27 @@ macro_rules! stats {
 }
 
 stats! {
-    /// Syncs of log files, marks included.
+    /// Syncs of log files, including those for tail marks.
     fsyncs,
-    /// Bytes written to log files, marks and padding included.
+    /// Bytes written to log files, including tail marks and padding.
     log_bytes_written,
     /// Synced batches.
     batches,
-    /// Records in those batches.
+    /// Records in synced batches.
     records,
-    /// Operations that wait for the writer now.
+    /// Operations currently queued for the writer.
     queue_depth,
-    /// Bytes that wait for the writer now.
+    /// Bytes currently queued for the writer.
     queue_bytes,
-    /// Bytes of log segments on disk now.
+    /// The current size of all log segments.
     log_bytes,
-    /// Bytes of recent entries in memory now.
+    /// The current size of the cached recent entries.
     tail_cache_bytes,
     /// Entries read from disk because they were no longer in memory.
     log_disk_reads,
-    /// Entries written again at the end because they pinned an old segment.
+    /// Entries copied to the end of the log because they pinned an old segment.
     relocated_entries,
-    /// Bytes written to the state engine, before its own amplification.
+    /// Bytes written to the state engine, before its write amplification.
     state_bytes_written,
     /// Flushes of the state.
     flushes,

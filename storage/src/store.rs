@@ -29,17 +29,17 @@ use crate::state::former_replica::FormerReplica;
 use crate::state::tables::Tables;
 use crate::stats::Stats;
 
-/// How often the background thread looks at free space and at what waits for a flush.
+/// How often the background thread checks the free space and whether a flush is due.
 const TICK: Duration = Duration::from_millis(500);
 
-/// How many times it looks until it looks at what deleted rows take.
+/// The number of ticks between attempts to reclaim the space of deleted rows.
 const TIDY_EVERY: u32 = 60;
 
 pub(crate) struct Inner {
     pub(crate) identity: Arc<IdentityFile>,
-    /// As they were when it was opened.
+    /// The incarnations at the time the store was opened.
     pub(crate) lives: Lives,
-    /// The last record that the log had then.
+    /// The sequence number of the log's last record at the time the store was opened.
     pub(crate) found: u64,
     pub(crate) disk: Arc<dyn Disk>,
     pub(crate) log: Arc<NodeLog>,
@@ -50,24 +50,24 @@ pub(crate) struct Inner {
     pub(crate) fatal: FatalHook,
     pub(crate) flush_after_bytes: u64,
     pub(crate) flush_after_log_bytes: u64,
-    /// Log bytes written at the last flush.
+    /// The value of `log_bytes_written` at the last flush.
     pub(crate) flushed_at: Mutex<u64>,
     pub(crate) background: Mutex<Option<Background>>,
     pub(crate) sealer: Option<Arc<Sealer>>,
-    /// Seals anew what an older key has sealed, or none.
+    /// The thread that re-encrypts rows that are unencrypted or use an older key.
     pub(crate) sealing: Mutex<Option<Resealer>>,
-    /// Given up last.
+    /// Declared last, so that the lock is released after everything else is dropped.
     pub(crate) _lock: Box<dyn DiskLock>,
 }
 
-/// The thread that flushes and watches the disk.
+/// The thread that flushes the state and monitors the disk.
 pub(crate) struct Background {
     stop: Arc<(Mutex<bool>, Condvar)>,
     thread: JoinHandle<()>,
 }
 
-/// A node's data directory, open. Clones share it; the last one to go closes it (without a flush: the log brings back
-/// what was not flushed). Handles to shards don't keep it open: their logs take nothing more once it is closed.
+/// A node's open data directory. Dropping the last clone closes it without a flush, since the log restores unflushed
+/// changes. Shard handles do not keep it open: once it is closed, their log operations fail.
 #[derive(Clone)]
 pub struct Store {
     pub(crate) inner: Arc<Inner>,
@@ -78,10 +78,11 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Store {
-    /// Opens the directory, or makes it. Blocks: reads the whole log.
+    /// Opens or creates the directory. Blocks while it reads the entire log.
     ///
     /// # Errors
-    /// It is in use, of another cluster, of a newer format, or damaged; see [`OpenError`].
+    /// Fails if the directory is in use, belongs to another cluster, has a newer format, or is damaged; see
+    /// [`OpenError`].
     pub fn open(options: Options, seams: Seams) -> Result<Self, OpenError> {
         let mode = seams.writer;
         let OpenedDirectory { inner } = open::open(&options, seams)?;
@@ -106,18 +107,18 @@ impl Store {
         Self::open(options, seams)
     }
 
-    /// Whose directory it is.
+    /// Returns the ids of the store, node and cluster.
     pub fn identity(&self) -> Identity {
         *self.inner.identity.lock()
     }
 
-    /// Joins the directory to a cluster, durably, once.
+    /// Durably binds the directory to a cluster. Does nothing if it is already bound to that cluster.
     ///
     /// # Errors
-    /// Storage failed; the fatal hook was called.
+    /// Fails if storage fails, after calling the fatal hook.
     ///
     /// # Panics
-    /// If it belongs to another cluster already.
+    /// If the directory already belongs to another cluster.
     pub fn set_cluster(&self, cluster: ClusterId) -> Result<(), StoreError> {
         let mut identity = self.inner.identity.lock();
         if let Some(known) = identity.cluster {
@@ -125,7 +126,7 @@ impl Store {
             return Ok(());
         }
         let joined = Identity { cluster: Some(cluster), ..*identity };
-        // The file first: a state that names a cluster which the file does not know counts as damage.
+        // Write `IDENTITY` first: a cluster id that is in the state but not in that file counts as damage.
         self.inner.identity.write(&joined)?;
         failpoint::pass(Point::ClusterBound);
         let row = directory::store_row(joined.store, joined.cluster);
@@ -135,20 +136,21 @@ impl Store {
         Ok(())
     }
 
-    /// The highest feature level of anything in the directory: the one in force, as far as this node has heard.
+    /// Returns the highest feature level of any data in the directory, which is the cluster's level as far as this node
+    /// knows.
     pub fn level(&self) -> u64 {
         self.inner.identity.level()
     }
 
-    /// The node's lives, and what it has noted of others', as the directory had them when it was opened.
+    /// Returns the incarnations of this node and its peers, as of the time the store was opened.
     pub fn lives(&self) -> &Lives {
         &self.inner.lives
     }
 
-    /// Puts others in their place, durably. Blocks.
+    /// Durably replaces the stored incarnations. Blocks.
     ///
     /// # Errors
-    /// Storage failed; the fatal hook was called.
+    /// Fails if storage fails, after calling the fatal hook.
     pub fn set_lives(&self, lives: &Lives) -> Result<(), StoreError> {
         lives.write(self.inner.disk.as_ref()).map_err(|error| {
             let what = format!("LIVES could not be written: {error}");
@@ -157,42 +159,43 @@ impl Store {
         })
     }
 
-    /// What the node signs with, if it has been told.
+    /// Reads the seeds of the node's signing keys, or returns `None` if none have been stored.
     ///
     /// # Errors
-    /// It can't be read.
+    /// Fails if the file cannot be read.
     pub fn seeds(&self) -> Result<Option<Seeds>, OpenError> {
         Seeds::read(self.inner.disk.as_ref())
     }
 
-    /// Keeps what the node signs with, durably. Blocks.
+    /// Durably stores the seeds of the node's signing keys. Blocks.
     ///
     /// # Errors
-    /// Storage failed; what was there before stays.
+    /// Fails if storage fails. The previous seeds then remain.
     pub fn set_seeds(&self, seeds: &Seeds) -> Result<(), OpenError> {
         seeds.write(self.inner.disk.as_ref()).map_err(OpenError::io("writing SEEDS"))
     }
 
-    /// The number of the log's last record when the directory was opened. Numbers grow as long as a directory is used, whatever goes.
+    /// Returns the sequence number of the log's last record at the time the store was opened. These numbers only
+    /// increase over the lifetime of a directory, even across purges and truncations.
     pub fn found(&self) -> u64 {
         self.inner.found
     }
 
-    /// The number of the last record that is durable.
+    /// Returns the sequence number of the log's last durable record.
     pub fn synced(&self) -> u64 {
         self.inner.log.synced()
     }
 
-    /// The shards on this node.
+    /// Returns the ids of the shards on this node.
     pub fn shards(&self) -> Vec<ShardId> {
         locked(&self.inner.shards).keys().copied().collect()
     }
 
-    /// A shard, made if it is new. A new shard is durable with its first durable operation. It begins with the vote of the replica that
-    /// was here before, if there was one.
+    /// Returns a shard, creating it if necessary. A new shard becomes durable with its first durable operation, and
+    /// inherits the vote of its previous replica on this node, if any.
     ///
     /// # Errors
-    /// The engine failed.
+    /// Fails if the engine fails.
     pub fn shard(&self, id: ShardId) -> Result<ShardStore, StoreError> {
         let mut shards = locked(&self.inner.shards);
         if let Some(shard) = shards.get(&id) {
@@ -210,11 +213,11 @@ impl Store {
         Ok(store)
     }
 
-    /// Drops a shard's log and rows; its vote and the position where its log ended are kept for the next replica. Handles to it fail from
-    /// then on. Blocks. A shard that is not there is no error.
+    /// Drops a shard's log and rows, but keeps its vote and last log position for the next replica. Its handles fail
+    /// from then on. Does nothing if the shard does not exist. Blocks.
     ///
     /// # Errors
-    /// Storage failed; the removal goes on at the next start.
+    /// Fails if storage fails. The removal then resumes at the next start.
     pub fn remove_shard(&self, id: ShardId) -> Result<(), StoreError> {
         let mut shards = locked(&self.inner.shards);
         let Some(shard) = shards.remove(&id) else {
@@ -228,11 +231,11 @@ impl Store {
         removed.wait().map_err(|e| StoreError::Log(e.to_string()))?;
         let unfinished = shard.rows.shard.unfinished.all().map(|row| row.keyspace).collect();
         self.inner.tables.finish_remove(id, keyspace, unfinished)?;
-        // While nobody can make it again.
+        // Flush while holding the lock, so that the shard cannot be created again before its removal is durable.
         self.inner.tables.flush()
     }
 
-    /// The snapshots of which some chunks are here and that are not installed.
+    /// Returns each shard's partly received snapshot, if it has one.
     pub fn partials(&self) -> BTreeMap<ShardId, Partial> {
         let shards = locked(&self.inner.shards);
         shards
@@ -241,86 +244,86 @@ impl Store {
             .collect()
     }
 
-    /// Drops what is here of a snapshot, unless more of it is being taken in.
+    /// Drops a partial snapshot, unless it has advanced or is being received.
     ///
     /// # Errors
-    /// The engine failed; the fatal hook was called.
+    /// Fails if the engine fails, after calling the fatal hook.
     pub fn abandon(&self, id: ShardId, partial: Partial) -> Result<(), SnapshotError> {
         let shard = locked(&self.inner.shards).get(&id).cloned();
         shard.map_or(Ok(()), |shard| shard.abandon(partial))
     }
 
-    /// Makes everything committed so far durable. Blocks.
+    /// Makes all commits durable. Blocks.
     ///
     /// # Errors
-    /// The engine failed; the fatal hook was called.
+    /// Fails if the engine fails, after calling the fatal hook.
     pub fn flush(&self) -> Result<(), StoreError> {
         self.inner.flush()
     }
 
-    /// Flushes if enough was written since the last flush. The background thread does so by itself; without threads,
-    /// call it now and then.
+    /// Flushes if enough has been written since the last flush, and returns whether it did. The background thread does
+    /// this automatically; without threads, call it periodically.
     ///
     /// # Errors
-    /// The engine failed; the fatal hook was called.
+    /// Fails if the engine fails, after calling the fatal hook.
     pub fn flush_if_due(&self) -> Result<bool, StoreError> {
         self.inner.flush_if_due()
     }
 
-    /// Runs what waits for the writer, in manual mode.
+    /// Runs the queued log operations in [`WriterMode::Manual`].
     pub fn pump(&self) {
         self.inner.log.pump();
     }
 
-    /// Syncs the log's tail mark, as an idle writer does by itself. Without threads.
+    /// Syncs the log's tail mark in the modes without threads. An idle writer thread does this automatically.
     pub fn sync_mark(&self) {
         self.inner.log.sync_mark();
     }
 
-    /// Whether new proposals may be taken; false when the disk is nearly full.
+    /// Returns whether new proposals may be accepted, which is false when the disk is nearly full.
     pub fn accepting(&self) -> bool {
         self.inner.space.pressure().accepting
     }
 
-    /// The disk at the last probe.
+    /// Returns the state of the disk at the last probe.
     pub fn pressure(&self) -> StorePressure {
         self.inner.space.pressure()
     }
 
-    /// Looks at the free space now. The background thread does so by itself.
+    /// Checks the free space now. The background thread does this automatically.
     pub fn probe_space(&self) {
         self.inner.space.watch(&self.inner.fatal);
     }
 
-    /// Bytes that the state takes on the disk, without the log; with those that the next flush writes.
+    /// Returns the state's size on disk in bytes, including unflushed writes but not the log.
     ///
     /// # Errors
-    /// The engine failed.
+    /// Fails if the engine fails.
     pub fn state_bytes(&self) -> Result<u64, StoreError> {
         Ok(self.inner.tables.engine.bytes()? + self.inner.tables.unflushed())
     }
 
-    /// The shards that keep the log longer than so many bytes, in whole segments: each with its last entry that is older. Once
-    /// these are purged, the log is short enough.
+    /// Returns the shards whose old entries keep the log larger than `bytes`, counted in whole segments. Purging each
+    /// shard up to the returned index brings the log within that size.
     pub fn log_beyond(&self, bytes: u64) -> Vec<(ShardId, u64)> {
         self.inner.log.beyond(bytes)
     }
 
-    /// Counters.
+    /// Returns the store's counters, after refreshing the queue gauges.
     pub fn stats(&self) -> Arc<Stats> {
         self.inner.log.observe();
         Arc::clone(&self.inner.stats)
     }
 
-    /// Whether somebody else keeps the directory open, too.
+    /// Returns whether another clone also keeps the directory open.
     pub fn is_shared(&self) -> bool {
         Arc::strong_count(&self.inner) > 1
     }
 
-    /// Writes what waits, flushes, and closes the log: later operations fail.
+    /// Writes the queued operations, closes the log and flushes the state. Later operations fail.
     ///
     /// # Errors
-    /// The log or the engine failed.
+    /// Fails if the log or the engine has failed.
     pub fn close(&self) -> Result<(), StoreError> {
         self.inner.stop_background();
         self.inner.log.close();
@@ -358,7 +361,7 @@ impl Inner {
         *locked(&background.stop.0) = true;
         background.stop.1.notify_all();
         if background.thread.thread().id() != std::thread::current().id() {
-            // A panic there was reported by the thread itself.
+            // If the thread panicked, it has already reported the panic.
             let _ = background.thread.join();
         }
     }
@@ -387,7 +390,7 @@ impl Background {
                 inner.space.watch(&inner.fatal);
                 inner.log.observe();
                 inner.log.sync_witness();
-                // A failure has called the fatal hook.
+                // A failure has already called the fatal hook.
                 if inner.tables.watch().is_err()
                     || inner.flush_if_due().is_err()
                     || look % TIDY_EVERY == 0 && inner.tables.tidy().is_err()

@@ -26,7 +26,7 @@ impl BackupKey {
         Some(Self { key: ClusterKey::new(secret.try_into().ok()?), wrapped: wrapped.try_into().ok()? })
     }
 
-    /// The cluster key that is needed to decrypt the backup.
+    /// Returns the id of the cluster key that is needed to decrypt the backup.
     pub fn cluster_key(&self) -> KeyId {
         KeyId(std::array::from_fn(|at| self.wrapped[1 + at]))
     }
@@ -51,7 +51,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_object_decrypts_only_unchanged_and_with_its_cluster_key() {
+    fn decryption_requires_unchanged_object_and_its_cluster_key() {
         let ring = Keyring::new(ClusterKey::new([7; 32]));
         let key = BackupKey::from_parts(&[9; 32], &BackupKey::wrap(&ring, &[9; 32])).unwrap();
         assert_eq!(key.cluster_key(), ring.newest().id());

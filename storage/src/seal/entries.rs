@@ -1,4 +1,4 @@
-//! Seals log entries: the payload is encrypted, while term and index are not.
+//! Encrypts the payload of log entries. The term and index stay unencrypted.
 
 use bytes::Bytes;
 
@@ -12,7 +12,7 @@ fn place(term: u64, index: u64) -> [u8; 16] {
     place
 }
 
-/// The frame that the log's files get.
+/// Returns the frame to write to the log, which is encrypted if encryption is active.
 pub(crate) fn seal_entry(sealer: Option<&Sealer>, entry: &LogEntry) -> Bytes {
     match sealer.filter(|sealer| sealer.is_active()) {
         Some(sealer) => {
@@ -23,14 +23,14 @@ pub(crate) fn seal_entry(sealer: Option<&Sealer>, entry: &LogEntry) -> Bytes {
     }
 }
 
-/// The entry of such a frame.
+/// Decodes a frame from the log, decrypting it if necessary.
 pub(crate) fn open_entry(sealer: Option<&Sealer>, frame: Bytes) -> Result<LogEntry, EntryError> {
     let Some((term, index, payload)) = LogEntry::read_sealed(&frame)? else { return LogEntry::decode(frame) };
     let opened = sealer.and_then(|sealer| sealer.unseal(&place(term, index), &payload).ok());
     opened.map(|payload| LogEntry::new(term, index, &payload)).ok_or(EntryError::Closed)
 }
 
-/// A frame that is written again: sealed with the newest key, if with any.
+/// Prepares a frame for relocation. If encryption is active, the result is encrypted with the newest key.
 pub(crate) fn seal_again(sealer: Option<&Sealer>, frame: Bytes) -> Result<Bytes, EntryError> {
     let Some(active) = sealer.filter(|sealer| sealer.is_active()) else { return Ok(frame) };
     match LogEntry::read_sealed(&frame)? {

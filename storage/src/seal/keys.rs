@@ -1,22 +1,23 @@
-//! The cluster keys, which wrap all content keys. Anyone who has them and a disk can read everything on it.
+//! The cluster keys, which wrap all content keys. Anyone who has the cluster keys and a disk can read everything on
+//! that disk.
 
 use std::fmt;
 use std::path::PathBuf;
 
 use aws_lc_rs::digest::{Context, SHA256};
 
-/// Bytes of a key.
+/// The size of a key.
 pub const KEY_BYTES: usize = 32;
-/// Keys in a file: a rotation every month for years.
+/// The maximum number of keys in a key file, which allows for years of monthly rotation.
 const MOST_KEYS: usize = 100;
-/// What a line with a key begins with.
+/// The prefix of each key's line in the key file.
 const LINE: &str = "hansard-cluster-key";
 const COMMENT: &str = "\
 # Hansard cluster keys for encryption at rest. Keep this file secret: it decrypts every node's disk. Without it, the data is unreadable.
 # All nodes use the same file. The first key encrypts new data; the others decrypt older data. To keep a copy, run: hansard key escrow
 ";
 
-/// What a key is called: the beginning of a hash of it.
+/// A key's id: the first four bytes of a hash of the key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyId(pub(crate) [u8; 4]);
 
@@ -32,27 +33,25 @@ impl fmt::Debug for KeyId {
     }
 }
 
-/// Why there are no keys.
+/// An error from loading the cluster keys.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// The file can't be read.
+    /// The key file cannot be read.
     #[error("cannot read the cluster key file {}: {source}; create one with `hansard key make`, or recover it with \
          `hansard key restore`", path.display())]
     Unreadable {
-        /// Which.
         path: PathBuf,
-        /// Why.
         source: std::io::Error,
     },
-    /// It holds something else.
+    /// The line with this number is not a valid key.
     #[error(
         "line {0} of the cluster key file is not a valid key: copy the file exactly as `hansard key make` wrote it"
     )]
     Line(usize),
-    /// It holds nothing.
+    /// The key file contains no key.
     #[error("the cluster key file has no key: create one with `hansard key make`")]
     Empty,
-    /// It holds too much.
+    /// The key file contains too many keys.
     #[error(
         "the cluster key file has more than {MOST_KEYS} keys: remove the keys that `hansard key check` reports as \
          unused on every node, and that no backup needs"
@@ -60,7 +59,6 @@ pub enum KeyError {
     TooMany,
 }
 
-/// One key.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ClusterKey {
     id: KeyId,
@@ -68,7 +66,7 @@ pub struct ClusterKey {
 }
 
 impl ClusterKey {
-    /// A key of these random bytes.
+    /// Creates a key from random bytes.
     pub fn new(secret: [u8; KEY_BYTES]) -> Self {
         let mut hash = Context::new(&SHA256);
         hash.update(LINE.as_bytes());
@@ -77,45 +75,43 @@ impl ClusterKey {
         Self { id: KeyId(id), secret }
     }
 
-    /// What it is called.
     pub fn id(&self) -> KeyId {
         self.id
     }
 }
 
-/// Never shows the key.
+/// Prints only the id, never the secret.
 impl fmt::Debug for ClusterKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "ClusterKey({})", self.id)
     }
 }
 
-/// The keys of a cluster; at least one.
+/// The keys of a cluster. There is always at least one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Keyring {
     keys: Vec<ClusterKey>,
 }
 
 impl Keyring {
-    /// With one key.
     pub fn new(key: ClusterKey) -> Self {
         Self { keys: vec![key] }
     }
 
-    /// With a newer key, which seals from now on.
+    /// Adds `key` as the newest key, which encrypts new data from now on.
     ///
     /// # Errors
-    /// There are too many.
+    /// Fails if that exceeds the maximum number of keys.
     pub fn with(mut self, key: ClusterKey) -> Result<Self, KeyError> {
         self.keys.retain(|known| known.id != key.id);
         self.keys.insert(0, key);
         if self.keys.len() > MOST_KEYS { Err(KeyError::TooMany) } else { Ok(self) }
     }
 
-    /// Reads the text of a key file.
+    /// Parses the text of a key file.
     ///
     /// # Errors
-    /// It is none, which is said with the line.
+    /// Fails if a line is invalid, or if the file has no keys or too many.
     pub fn parse(text: &str) -> Result<Self, KeyError> {
         let mut keys: Vec<ClusterKey> = Vec::new();
         for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
@@ -135,24 +131,24 @@ impl Keyring {
         }
     }
 
-    /// The text of its file.
+    /// Formats the keys as the text of a key file.
     pub fn text(&self) -> String {
         let hex = |key: &ClusterKey| key.secret.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
         let lines = self.keys.iter().map(|key| format!("{LINE} {} {}\n", key.id, hex(key)));
         std::iter::once(COMMENT.to_owned()).chain(lines).collect()
     }
 
-    /// The key that seals.
+    /// Returns the key that encrypts new data.
     pub fn newest(&self) -> &ClusterKey {
         &self.keys[0]
     }
 
-    /// All keys, the newest first.
+    /// Returns all keys, newest first.
     pub fn keys(&self) -> &[ClusterKey] {
         &self.keys
     }
 
-    /// Whether it has a key, by what that is called.
+    /// Returns whether there is a key with this hexadecimal id.
     pub fn has(&self, id: &str) -> bool {
         self.keys.iter().any(|key| key.id.to_string() == id)
     }
@@ -168,20 +164,20 @@ fn read_line(line: &str) -> Option<ClusterKey> {
     for (at, byte) in secret.iter_mut().enumerate() {
         *byte = u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).ok()?;
     }
-    // What was mistyped is another key.
+    // The id acts as a checksum, since a mistyped secret has a different id.
     Some(ClusterKey::new(secret)).filter(|key| key.id.to_string() == id)
 }
 
-/// Where a cluster's keys come from. They are asked for once, when a node starts.
+/// A source of cluster keys. It is queried once, when a node starts.
 pub trait KeySource {
-    /// The keys.
+    /// Loads the keys.
     ///
     /// # Errors
-    /// There are none to be had.
+    /// Fails if the keys are unavailable or invalid.
     fn keyring(&self) -> Result<Keyring, KeyError>;
 }
 
-/// A file with them.
+/// A [`KeySource`] that reads a key file.
 #[derive(Clone, Debug)]
 pub struct KeyFile(pub PathBuf);
 
@@ -204,17 +200,17 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_read_as_it_was_written_also_from_windows() {
+    fn key_file_round_trips_even_with_bom_and_crlf() {
         let ring = Keyring::new(ClusterKey::new([7; 32])).with(ClusterKey::new([8; 32])).unwrap();
         let text = ring.text();
         assert_eq!(Keyring::parse(&text).unwrap(), ring);
         assert_eq!(Keyring::parse(&format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap(), ring);
         assert_eq!(ring.newest().id(), ClusterKey::new([8; 32]).id());
-        assert!(!format!("{ring:?}").contains("08080808"), "a key is never shown");
+        assert!(!format!("{ring:?}").contains("08080808"), "Debug must not print the secret");
     }
 
     #[test]
-    fn what_is_no_key_is_named_by_its_line() {
+    fn invalid_key_line_is_rejected() {
         let text = Keyring::new(ClusterKey::new([7; 32])).text();
         let wrong =
             [text.replace("0707", "0708"), text.replace("0707", "07"), format!("{text}x"), text.replace(" ", "")];

@@ -1,14 +1,14 @@
-//! Encryption at rest. Data is sealed on its way to the disk and opened on its way back, so users of the tables and the
-//! log see neither keys nor ciphers. Without a cluster key nothing is encrypted.
+//! Encryption at rest. Data is encrypted on its way to the disk and decrypted on its way back, so callers of the tables
+//! and the log never see keys or ciphertext. Without a cluster key, nothing is encrypted.
 //!
-//! * **An entry's content** has a key of its own, made of its salt. The salts stand apart from the contents, wrapped by the cluster's key,
-//!   in rows that are always short ([`rows`]): a row that is short leaves the disk whole when its range is compacted. To erase a content is
-//!   to write these without its salt.
-//! * **All other rows** but those that hold nothing but ids and numbers, and the payloads of the **log's entries**, are sealed with the
-//!   cluster's key itself.
+//! * **An entry's content** has its own key, derived from its salt. The salts are stored separately, encrypted with the
+//!   cluster key, in rows that are too small for blob files ([`rows`]). Such a row leaves the disk completely when its
+//!   range is compacted. Erasing content rewrites that row without the content's salt.
+//! * **All other rows** and the payloads of **log entries** are encrypted directly with the cluster key. Rows that hold
+//!   only ids and numbers are not encrypted.
 //!
-//! The same row is sealed to the same bytes each time (AES-256-GCM-SIV), so no dice are needed. Snapshots leave a node in the clear, over
-//! mutual TLS, and are sealed again where they arrive.
+//! Encryption is deterministic (AES-256-GCM-SIV), so it needs no randomness. Snapshots are decrypted for sending over
+//! mutual TLS, and the receiver encrypts them again.
 
 mod backup;
 mod entries;
@@ -38,44 +38,46 @@ use crate::disk::{Disk, RealDisk};
 use crate::engine::EngineError;
 use crate::error::OpenError;
 
-/// What sealed bytes begin with. Rows in the clear begin with a version, which never comes as far; before the key's id.
+/// The first byte of encrypted data, which the key id follows. Unencrypted rows begin with a version, which never gets
+/// this high.
 const SEALED: u8 = 0xf1;
-/// Mark and key.
+/// The size of the marker byte and the key id.
 const HEAD: usize = 1 + 4;
 const TAG: usize = 16;
 
-/// The feature level from which on anything is sealed: earlier programs could not read it.
+/// The feature level from which data is encrypted. Older releases cannot read encrypted data.
 pub(crate) const LEVEL: u64 = 2;
 
-/// The keys that a directory's data is sealed with.
+/// Describes which keys a directory's data is encrypted with.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedWith {
-    /// The key that seals.
+    /// The key that encrypts new data.
     pub newest: KeyId,
-    /// Others that something on the disk may still need.
+    /// Older keys that some data on the disk may still need.
     pub older: Vec<KeyId>,
-    /// Something from before the first key may still be in the clear.
+    /// Whether data from before the first key may still be unencrypted.
     pub clear: bool,
 }
 
-/// Seals and opens for one data directory.
+/// Encrypts and decrypts the data of one directory.
 pub(crate) struct Sealer {
     newest: KeyId,
     keys: Vec<(KeyId, LessSafeKey)>,
-    /// Tables whose rows stay as they are.
+    /// For each table number, whether its rows are stored without encryption.
     bare: [bool; 256],
-    /// The feature level allows it.
+    /// Whether new data is encrypted, which requires feature level [`LEVEL`].
     active: AtomicBool,
     note: Mutex<Option<Note>>,
     disk: Arc<dyn Disk>,
 }
 
-/// The bytes can't be opened.
+/// Builds the error for data that cannot be decrypted.
 fn closed(what: &str) -> EngineError {
     EngineError(format!("cannot decrypt {what}: it is damaged, or was encrypted with another key"))
 }
 
-/// Ciphers need a nonce. With this one it may repeat; that of neighbours differs.
+/// Derives a nonce from the last bytes of the associated data, so that neighbouring rows get different nonces.
+/// AES-GCM-SIV tolerates a repeated nonce.
 fn nonce(place: &[u8]) -> Nonce {
     let mut bytes = [0; NONCE_LEN];
     bytes.iter_mut().zip(place.iter().rev()).for_each(|(to, from)| *to = *from);
@@ -83,10 +85,10 @@ fn nonce(place: &[u8]) -> Nonce {
 }
 
 impl Sealer {
-    /// For a directory, if there are keys.
+    /// Creates the encryptor for a directory, or returns `None` if there are no keys.
     ///
     /// # Errors
-    /// Something in the directory needs a key that is not there.
+    /// Fails if data in the directory needs a key that is missing.
     pub(crate) fn open(disk: &Arc<dyn Disk>, ring: Option<&Keyring>) -> Result<Option<Arc<Self>>, OpenError> {
         let note = Note::read(disk.as_ref())?;
         if let Some(note) = &note {
@@ -109,10 +111,10 @@ impl Sealer {
         self.note.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// From now on what is written is sealed. That the directory needs the key is durable before.
+    /// Starts encrypting new data. First durably records that the directory needs the newest key.
     pub(crate) fn activate(&self) -> std::io::Result<()> {
         let mut note = self.note();
-        // What was written until now is in the clear.
+        // Without a key list, all data written so far is unencrypted.
         let mut next = note.clone().unwrap_or(Note { clear: true, ..Note::default() });
         if next.keys.insert(self.newest) || note.is_none() {
             next.write(self.disk.as_ref())?;
@@ -126,12 +128,12 @@ impl Sealer {
         self.active.load(Ordering::Relaxed)
     }
 
-    /// Whether something is in the clear, or sealed with a key before the newest.
+    /// Returns whether some data is unencrypted, or encrypted with an older key.
     pub(crate) fn is_behind(&self) -> bool {
         self.is_active() && self.note().as_ref().is_some_and(|note| note.clear || note.keys.len() > 1)
     }
 
-    /// All is sealed with the newest key, and nothing else is on the disk.
+    /// Records that all data is encrypted with the newest key, and that no older copy remains on the disk.
     pub(crate) fn caught_up(&self) -> std::io::Result<()> {
         let next = Note { keys: [self.newest].into(), clear: false };
         next.write(self.disk.as_ref())?;
@@ -140,7 +142,7 @@ impl Sealer {
         Ok(())
     }
 
-    /// See [`SealedWith`].
+    /// See [`EncryptionStatus`].
     pub(crate) fn view(&self) -> SealedWith {
         let note = self.note();
         let older = note.iter().flat_map(|note| &note.keys).filter(|id| **id != self.newest).copied();
@@ -151,9 +153,10 @@ impl Sealer {
         }
     }
 
-    /// Seals bytes that stand at a place; elsewhere they can't be opened.
+    /// Encrypts with the newest key. The associated data `aad` identifies where the result is stored, so that it cannot
+    /// be decrypted elsewhere.
     fn seal(&self, place: &[u8], clear: &[u8]) -> Vec<u8> {
-        // The newest is the first.
+        // The first key is the newest.
         encrypt(self.newest, &self.keys[0].1, place, clear)
     }
 
@@ -164,7 +167,7 @@ impl Sealer {
 }
 
 fn cipher(key: &ClusterKey) -> LessSafeKey {
-    LessSafeKey::new(UnboundKey::new(&AES_256_GCM_SIV, &key.secret).expect("it has 32 bytes"))
+    LessSafeKey::new(UnboundKey::new(&AES_256_GCM_SIV, &key.secret).expect("a key has 32 bytes"))
 }
 
 fn encrypt(id: KeyId, key: &LessSafeKey, place: &[u8], clear: &[u8]) -> Vec<u8> {
@@ -184,15 +187,16 @@ fn decrypt(key: &LessSafeKey, place: &[u8], encrypted: &[u8]) -> Option<Vec<u8>>
     Some(bytes)
 }
 
-/// The keys that a data directory needs, by what it says itself; it may be in use.
+/// Returns the ids of the keys that a data directory needs, according to its `SEALED` file. The directory may be in
+/// use.
 ///
 /// # Errors
-/// That can't be read.
+/// Fails if that file cannot be read.
 pub fn keys_needed(dir: &Path) -> Result<Vec<KeyId>, OpenError> {
     Ok(Note::read(&RealDisk::new(dir))?.map(|note| note.keys.into_iter().collect()).unwrap_or_default())
 }
 
-/// Whether bytes are sealed with this key.
+/// Returns whether the bytes are encrypted with the key `id`.
 fn is_of(sealed: &[u8], id: KeyId) -> bool {
     sealed.first() == Some(&SEALED) && sealed.get(1..HEAD) == Some(&id.0[..])
 }

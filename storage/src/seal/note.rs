@@ -1,5 +1,5 @@
-//! The file `SEALED` in the data directory. It lists the keys that any data there may be sealed with, so that a start
-//! without them fails before it reads anything.
+//! The `SEALED` file in the data directory. It lists every key that the data may be encrypted with, so that a start
+//! without those keys fails before it reads anything.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +10,10 @@ use crate::disk::Disk;
 use crate::error::OpenError;
 
 pub(crate) const FILE: &str = "SEALED";
-/// Something from before may still be in the clear.
+/// The line that indicates that older data may still be unencrypted.
 const CLEAR: &str = "clear";
 
-/// The content of the file `SEALED`.
+/// The content of the `SEALED` file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Note {
     pub(super) keys: BTreeSet<KeyId>,
@@ -21,7 +21,7 @@ pub(super) struct Note {
 }
 
 impl Note {
-    /// What the directory says; nothing if nothing in it is sealed.
+    /// Reads the file. Returns `None` if it is missing, which means that nothing is encrypted.
     pub(super) fn read(disk: &dyn Disk) -> Result<Option<Self>, OpenError> {
         let Some(bytes) = disk.read(FILE).map_err(OpenError::io("reading `SEALED`"))? else { return Ok(None) };
         let unreadable = || OpenError::damaged("unreadable content", FILE);
@@ -49,7 +49,7 @@ impl Note {
         disk.replace(FILE, text.as_bytes())
     }
 
-    /// Whether all keys are there.
+    /// Checks that `ring` contains all listed keys.
     pub(super) fn check(&self, ring: Option<&Keyring>) -> Result<(), OpenError> {
         let has = |id: &KeyId| ring.is_some_and(|ring| ring.keys().iter().any(|key| key.id() == *id));
         match self.keys.iter().find(|id| !has(id)) {
@@ -65,7 +65,7 @@ mod tests {
     use crate::disk::SimDisk;
 
     #[test]
-    fn it_comes_back_and_damage_is_an_error() {
+    fn key_list_round_trips_and_rejects_corruption() {
         let disk = SimDisk::new(1);
         assert_eq!(Note::read(&disk).unwrap(), None);
         let note = Note { keys: [KeyId([1, 2, 3, 4]), KeyId([0xff; 4])].into(), clear: true };

@@ -1,6 +1,6 @@
-//! Re-encrypts, in the background, the rows that are in the clear or sealed with an older key. It runs after the first
-//! key is added and after each rotation. The previous data is then removed from the disk, and the old key is no longer
-//! needed.
+//! Re-encrypts, in the background, the rows that are unencrypted or encrypted with an older key. It runs after the
+//! first key is added and after each rotation. The previous data is then scrubbed from the disk, and the old key is no
+//! longer needed.
 
 use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
 use std::thread::JoinHandle;
@@ -13,11 +13,11 @@ use crate::pressure::SpaceMonitor;
 use crate::state::directory::{self, Keyspace, PREFIX};
 use crate::state::tables::{ShardTables, Tables};
 
-/// Bytes of rows that are looked at in one go: commits of their shard wait meanwhile, for some milliseconds.
+/// The bytes of rows processed in one step. The shard's commits wait meanwhile, for a few milliseconds.
 const PIECE_BYTES: usize = 1 << 20;
-/// After each piece. So it goes on at some 20 MB a second.
+/// The pause after each step, which limits the rate to about 20 MB per second.
 const REST: Duration = Duration::from_millis(50);
-/// Between two looks whether there is something to do.
+/// How often to check whether re-encryption is needed.
 const LOOK: Duration = Duration::from_secs(1);
 
 /// The thread that re-encrypts rows.
@@ -33,7 +33,7 @@ impl Resealer {
         let work = move || {
             while !waits(&theirs, LOOK) {
                 if sealer.is_behind() && work(&theirs, &tables, &sealer, &space).is_err() {
-                    // The fatal hook was called.
+                    // The fatal hook has already been called.
                     return;
                 }
             }
@@ -48,13 +48,13 @@ impl Drop for Resealer {
         *self.stop.0.lock().unwrap_or_else(PoisonError::into_inner) = true;
         self.stop.1.notify_all();
         if let Some(thread) = self.thread.take().filter(|thread| thread.thread().id() != std::thread::current().id()) {
-            // A panic there was reported by the thread itself.
+            // If the thread panicked, it has already reported the panic.
             let _ = thread.join();
         }
     }
 }
 
-/// Waits; whether it is to stop.
+/// Sleeps for `time` or until stopped, and returns whether the thread must stop.
 fn waits(stop: &(Mutex<bool>, Condvar), time: Duration) -> bool {
     let stopped = stop.0.lock().unwrap_or_else(PoisonError::into_inner);
     *stop.1.wait_timeout_while(stopped, time, |stopped| !*stopped).unwrap_or_else(PoisonError::into_inner).0
@@ -68,13 +68,13 @@ fn work(
 ) -> Result<(), StoreError> {
     let Some(all) = tables.upgrade() else { return Ok(()) };
     if all.to_forget().is_some_and(|forgetting| forgetting.sealed_again == Some(sealer.newest)) {
-        // Done: only the disk has not forgotten yet what was there before.
+        // All rows are re-encrypted. Only the scrub of their old versions is pending.
         return Ok(());
     }
     let (shards, mut rows, mut told) = (all.all_shards(), 0, false);
     drop(all);
     if shards.iter().any(|shard| shard.unfinished.all().next().is_some()) {
-        // What has come of a snapshot may be from before the newest key: it is sealed anew once it has its shard's place, or is gone.
+        // A partial snapshot may be encrypted with an older key. Wait until it has been installed or dropped.
         return Ok(());
     }
     for shard in shards {
@@ -102,7 +102,8 @@ fn work(
 }
 
 impl Tables {
-    /// Seals a piece of a shard's rows, from a key on; where the next one begins, if there is one, and how many rows were sealed.
+    /// Re-encrypts one piece of a shard's rows, starting at the key `from`. Returns the first key of the next piece, if
+    /// any, and the number of rows written.
     fn seal_again(
         &self,
         shard: &ShardTables,
@@ -118,7 +119,7 @@ impl Tables {
             current.row.keyspace
         };
         let (start, end) = (directory::keyspace_start(keyspace), directory::keyspace_start(keyspace + 1));
-        // Another generation took the place of this one: it was sealed when it came.
+        // If `from` is in another keyspace, a snapshot has replaced the rows, and they were encrypted on arrival.
         let from = if from.starts_with(&start) || from.is_empty() { from.max(start) } else { return Ok((None, 0)) };
         let (mut ops, mut left, mut next, mut failed) = (Vec::new(), PIECE_BYTES, None, None);
         let scanned = self.engine.scan(&from, &end, false, &mut |key, row| {

@@ -1,7 +1,8 @@
-//! Seals rows: each entry in a block of entries with a key of its own, and all other rows with the cluster key.
+//! Encrypts rows. Each entry in a block of entries has its own key, and all other rows use the cluster key.
 //!
-//! A block of entries at rest: [`EVENTS`], and the block, in each entry of which the content's ciphertext stands for salt and content.
-//! The salts: table `ContentKey`, by the block's key and a number u8, [`SALTS`] of them in a row; zeros for a content that was erased.
+//! A stored block of entries is the byte [`EVENTS`], followed by the block with each entry's salt and content replaced
+//! by the content's ciphertext. The salts are stored in the table `ContentKey`, [`SALTS_PER_ROW`] to a row, under the
+//! block's key followed by a `u8` row number. The salt of erased content is all zeros.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::digest::{Context, SHA256};
@@ -14,14 +15,14 @@ use crate::state::directory::{Keyspace, row_key};
 
 const EVENTS: u8 = 0xf2;
 pub(super) const SALT: usize = 32;
-/// Salts in a row: so few that no row of them is long, as long rows may stand in files that are seldom written anew.
+/// The number of salts per row. It keeps the rows too small for blob files, which are rarely rewritten.
 pub(super) const SALTS: usize = 24;
 const _: () = assert!(HEAD + SALTS * SALT + TAG < LONG_BYTES);
 
-/// How often an entry is looked for again that was erased while it was read.
+/// The maximum number of retries when an entry is erased while it is being read.
 const ATTEMPTS: usize = 4;
 
-/// The key of the one content that has this salt. It is used once, so its nonce need not be another each time.
+/// Derives the key for the content with this salt. Each key encrypts only one content, so a fixed nonce is safe.
 pub(super) fn key_of(salt: &[u8]) -> LessSafeKey {
     let mut hash = Context::new(&SHA256);
     hash.update(b"hansard content");
@@ -41,16 +42,16 @@ fn salts_key(events: &[u8], number: usize) -> Vec<u8> {
     [events, &[u8::try_from(number).expect("block size is bounded")]].concat()
 }
 
-/// Whether a row is a sealed block of entries: without the salts nobody reads it.
+/// Returns whether a row is an encrypted block of entries, which is unreadable without its salts.
 pub(crate) fn is_sealed_block(row: &[u8]) -> bool {
     row.first() == Some(&EVENTS)
 }
 
-/// A row for the engine: table, key, value.
+/// A callback that receives the table, key and value of each row to write.
 type Put<'a> = dyn FnMut(u8, &[u8], Vec<u8>) + 'a;
 
 impl Sealer {
-    /// Changes of tables as the engine gets them.
+    /// Encrypts changes for writing to the engine.
     pub(crate) fn seal_changes(&self, changes: Vec<Change>) -> Vec<Change> {
         let mut sealed = Vec::with_capacity(changes.len() + 8);
         for change in changes {
@@ -67,7 +68,7 @@ impl Sealer {
         sealed
     }
 
-    /// One row, and the rows of salts that belong to it.
+    /// Encrypts one row, and passes it to `put` together with its rows of salts, if any.
     pub(crate) fn seal_row(&self, table: u8, key: &[u8], value: &[u8], put: &mut Put<'_>) {
         if self.bare[usize::from(table)] {
             return put(table, key, value.to_vec());
@@ -85,7 +86,7 @@ impl Sealer {
         }
     }
 
-    /// A block of entries without its salts, and these.
+    /// Encrypts a block of entries. Returns the block without its salts, and the salts.
     fn seal_events(&self, block: &[u8]) -> Option<(Vec<u8>, Vec<u8>)> {
         let entries = secrets(block).ok()?;
         let mut salts = Vec::with_capacity(SALT * entries.len());
@@ -116,7 +117,7 @@ impl Sealer {
         Some((out, salts))
     }
 
-    /// The value of a row as it was before it was sealed; nothing if it was not.
+    /// Decrypts a row. Returns `None` if the row is not encrypted.
     pub(crate) fn open_row(
         &self,
         view: &dyn View,
@@ -136,7 +137,7 @@ impl Sealer {
             return Ok(Some(block));
         }
         for _ in 0..ATTEMPTS {
-            // A salt was erased after the row was read: by now the row says so.
+            // A salt was erased after the row was read. Read the row again, since it now marks that entry as erased.
             let Some(row) = view.get(&row_key(keyspace, table, key))? else { break };
             if let Some(block) = self.open_events(view, keyspace, key, &row)? {
                 return Ok(Some(block));
@@ -145,7 +146,7 @@ impl Sealer {
         Err(closed("content whose key is missing"))
     }
 
-    /// The block; nothing if a salt that it needs is gone.
+    /// Decrypts a block of entries. Returns `None` if a required salt is missing.
     fn open_events(
         &self,
         view: &dyn View,
@@ -186,7 +187,8 @@ impl Sealer {
         Ok(Some(out))
     }
 
-    /// A row, sealed with the newest key, and what belongs to it, unless it is so already.
+    /// Re-encrypts a row with the newest key, and passes the resulting rows to `put`. Does nothing if the row needs no
+    /// change.
     pub(super) fn seal_again(&self, table: u8, key: &[u8], row: &[u8], put: &mut Put<'_>) -> Result<(), EngineError> {
         let wrapped = table == Table::ContentKey as u8;
         if !wrapped && (self.bare[usize::from(table)] || is_sealed_block(row)) || is_of(row, self.newest) {
@@ -202,7 +204,7 @@ impl Sealer {
     }
 }
 
-/// What a read gave, opened.
+/// Decrypts the result of a point read, if it is encrypted.
 pub(crate) fn opened(
     sealer: Option<&Sealer>,
     view: &dyn View,

@@ -1,4 +1,4 @@
-//! Tests the guarantees of sealing on RocksDB and real files, from the position of a person who has the disk, and
+//! Tests the guarantees of encryption at rest on RocksDB and real files, against an attacker who has the disk and
 //! possibly the keys.
 
 use std::path::{Path, PathBuf};
@@ -22,9 +22,9 @@ use crate::{AppliedMark, LogEntry};
 const SHARD: ShardId = ShardId::from_bytes([5; 16]);
 const ROOM: RoomId = RoomId::from_bytes([0x10; 16]);
 const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
-const SECRET: &str = "nobody is to know this";
+const SECRET: &str = "this text stays secret";
 const KEPT: &str = "everybody may know that";
-/// Far longer than it takes.
+/// A generous timeout.
 const LONG: Duration = Duration::from_secs(60);
 
 fn ring(keys: &[u8]) -> Keyring {
@@ -65,7 +65,7 @@ impl World {
             stamp_us: i64::from(number),
             level: 2,
             rule: 3,
-            // Another proposer draws another salt.
+            // Vary the salt on a retry, as another leader would.
             salt: Salt([index as u8; 32]),
             content: Sealed::clear(content.encode()),
             action,
@@ -106,7 +106,7 @@ impl World {
     fn forget(&self) {
         let (begun, until) = (self.store.begin_forgetting().unwrap(), Instant::now() + LONG);
         while !self.store.has_forgotten(&begun).unwrap() {
-            assert!(Instant::now() < until, "the disk does not forget");
+            assert!(Instant::now() < until, "the scrub did not finish");
             for (_, index) in self.store.log_before(&begun) {
                 self.shard.rows().flush().unwrap();
                 self.shard.log().purge((1, index)).wait().unwrap();
@@ -115,11 +115,11 @@ impl World {
         }
     }
 
-    /// Waits until nothing needs any key but the newest.
+    /// Waits until all data is encrypted with the newest key, and old copies are scrubbed.
     fn settle(&self) {
         let until = Instant::now() + LONG;
         while !self.store.has_to_forget() {
-            assert!(Instant::now() < until, "nothing is re-encrypted");
+            assert!(Instant::now() < until, "re-encryption did not finish");
             std::thread::sleep(Duration::from_millis(10));
         }
         self.forget();
@@ -142,7 +142,7 @@ fn mark(index: u64) -> AppliedMark {
     AppliedMark { term: 1, index, membership: Bytes::new() }
 }
 
-/// The bytes of all files below a folder.
+/// Reads all files under `dir`, recursively.
 fn files(dir: &Path) -> Vec<(PathBuf, Vec<u8>)> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(dir).unwrap() {
@@ -160,12 +160,13 @@ fn holds(files: &[(PathBuf, Vec<u8>)], text: &[u8]) -> bool {
     files.iter().any(|(_, bytes)| bytes.windows(text.len()).any(|at| at == text))
 }
 
-/// All that the cluster's keys open in the bytes of a file, be it in use or left over: payloads of the log, and rows at these places.
+/// Returns everything in a file's bytes that the cluster keys can decrypt, whether live or left over: log payloads, and
+/// rows with any of the associated data in `row_aads`.
 fn open_all(sealer: &Sealer, bytes: &[u8], places: &[Vec<u8>]) -> Vec<Vec<u8>> {
     let mut found = Vec::new();
     let marks = bytes.windows(HEAD).enumerate().filter(|(_, at)| sealer.keys.iter().any(|(id, _)| is_of(at, *id)));
     for (at, _) in marks {
-        // In the log term, index and length stand before it.
+        // In the log, the term, index and length precede the payload.
         if let Some(head) = at.checked_sub(20).map(|head| &bytes[head..at]) {
             let len = u32::from_be_bytes(*head.last_chunk().unwrap()) as usize;
             let payload = bytes.get(at..at + len);
@@ -182,9 +183,9 @@ fn open_all(sealer: &Sealer, bytes: &[u8], places: &[Vec<u8>]) -> Vec<Vec<u8>> {
     found
 }
 
-/// Whether who has the disk and the keys can read a text.
+/// Returns whether an attacker with the disk and these keys can recover `text`.
 fn reads(dir: &Path, keys: &[u8], places: &[Vec<u8>], text: &str) -> bool {
-    // Whoever has a copy does not ask whether the keys fit.
+    // Use an empty directory to skip the check for missing keys, as an attacker would.
     let elsewhere = tempfile::tempdir().unwrap();
     let disk: Arc<dyn Disk> = Arc::new(RealDisk::new(elsewhere.path()));
     let sealer = Sealer::open(&disk, Some(&ring(keys))).unwrap().unwrap();
@@ -203,36 +204,36 @@ fn reads(dir: &Path, keys: &[u8], places: &[Vec<u8>], text: &str) -> bool {
         || salts.into_iter().any(|salt| holds(&files, &sealed_by(salt)))
 }
 
-// Promise secrets-stay-secret: With a cluster key no text is in the clear on a disk. Whoever has the key and the disk
-// reads a text until it is erased, and not after; the tree still verifies.
+// Promise secrets-stay-secret: With a cluster key, no text is stored unencrypted. The key and the disk together reveal
+// a text only until it is erased, and the Merkle tree still verifies afterwards.
 #[test]
-fn who_has_the_disk_and_the_keys_reads_a_text_until_it_is_erased_and_not_after() {
+fn erased_text_is_unrecoverable_with_disk_and_keys() {
     let dir = tempfile::tempdir().unwrap();
     let mut world = World::open(dir.path(), &[1]);
     world.found();
     world.say(2, SECRET);
     world.say(3, KEPT);
     world.store.flush().unwrap();
-    // Where rows of this shard can be.
+    // Collect the associated data of every row that this shard can have.
     let mut places: Vec<Vec<u8>> = world.rows().iter().map(|(table, key, _)| place(*table, key)).collect();
     let blocks: Vec<_> = places.iter().filter(|place| place[0] == Table::Event as u8).cloned().collect();
     places.extend(blocks.iter().map(|events| place(Table::ContentKey as u8, &[&events[1..], &[0]].concat())));
-    assert!(!holds(&files(dir.path()), SECRET.as_bytes()), "it is in the clear nowhere");
+    assert!(!holds(&files(dir.path()), SECRET.as_bytes()), "no file contains the plaintext");
     assert!(reads(dir.path(), &[1], &places, SECRET) && reads(dir.path(), &[1], &places, KEPT));
-    assert!(!reads(dir.path(), &[2], &places, SECRET), "another key opens nothing");
+    assert!(!reads(dir.path(), &[2], &places, SECRET), "another key decrypts nothing");
     let root = world.rules.record_root();
     world.erase(2);
     world.forget();
     world.store.flush().unwrap();
     assert!(!reads(dir.path(), &[1], &places, SECRET) && reads(dir.path(), &[1], &places, KEPT));
     drop(world);
-    // Makes the record's newest leaves again, and compares them with its tree.
+    // Loading recomputes the audit log's newest leaves, and compares them with its Merkle tree.
     assert_eq!(World::open(dir.path(), &[1]).rules.record_root(), root);
 }
 
 // Promise secrets-stay-secret.
 #[test]
-fn without_the_key_nothing_is_opened_and_the_error_says_what_to_do() {
+fn opening_without_the_key_fails_with_advice() {
     let dir = tempfile::tempdir().unwrap();
     let mut world = World::open(dir.path(), &[1]);
     world.found();
@@ -245,20 +246,20 @@ fn without_the_key_nothing_is_opened_and_the_error_says_what_to_do() {
     assert_eq!(World::open(dir.path(), &[1]).rules.record_size(), 1);
 }
 
-// Promise secrets-stay-secret: A first cluster key, or a new one, seals what is there, and changes no row and no answer
-// to a request.
+// Promise secrets-stay-secret: Adding or rotating a cluster key re-encrypts existing data, without changing any row or
+// any response to a request.
 #[test]
-fn a_key_that_comes_later_or_another_one_seals_what_is_there_and_changes_no_answer() {
+fn adding_or_rotating_key_reencrypts_without_changing_rows() {
     let dir = tempfile::tempdir().unwrap();
     let mut world = World::open(dir.path(), &[]);
     world.found();
-    let Outcome::Committed { seq: 2, time_us, repeated: false } = world.say(2, SECRET) else { panic!("it is said") };
+    let Outcome::Committed { seq: 2, time_us, repeated: false } = world.say(2, SECRET) else { panic!("not committed") };
     let first = Outcome::Committed { seq: 2, time_us, repeated: true };
     world.store.flush().unwrap();
     let rows = world.rows();
     drop(world);
     assert!(holds(&files(dir.path()), SECRET.as_bytes()));
-    // The last key of each is the newest; the last step needs no other.
+    // The last key of each list is the newest. The final step no longer needs the old key.
     for keys in [&[1][..], &[1, 2], &[2]] {
         let mut world = World::open(dir.path(), keys);
         assert_eq!(world.rows(), rows, "readers see no difference");
@@ -271,12 +272,12 @@ fn a_key_that_comes_later_or_another_one_seals_what_is_there_and_changes_no_answ
         assert_eq!((sealed.newest, sealed.older, sealed.clear), (ring(keys).newest().id(), vec![], false));
         assert_eq!(world.rows(), rows);
     }
-    assert!(try_open(dir.path(), &[1]).is_err(), "the old key opens nothing any more");
+    assert!(try_open(dir.path(), &[1]).is_err(), "the old key no longer opens the store");
 }
 
 // Promise secrets-stay-secret.
 #[test]
-fn a_snapshot_of_a_sealed_shard_is_sealed_where_it_arrives() {
+fn snapshot_is_encrypted_with_the_receivers_key() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut world = World::open(from.path(), &[1]);
     world.found();
@@ -296,11 +297,11 @@ fn a_snapshot_of_a_sealed_shard_is_sealed_where_it_arrives() {
 }
 
 #[test]
-fn a_snapshot_that_began_with_an_older_key_needs_it_no_more_once_all_is_sealed_anew() {
+fn snapshot_resumed_after_key_rotation_is_reencrypted() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let mut world = World::open(from.path(), &[1]);
     world.found();
-    // More than a chunk.
+    // Write more than one chunk of data.
     for number in 2..100 {
         assert!(matches!(world.say(number, &"long ".repeat(3_000)), Outcome::Committed { .. }));
     }
@@ -310,9 +311,9 @@ fn a_snapshot_that_began_with_an_older_key_needs_it_no_more_once_all_is_sealed_a
     other.store.flush().unwrap();
     drop(other);
     let other = World::open(to.path(), &[1, 2]);
-    // Far longer than it takes to seal the few rows that are in their place.
+    // Wait far longer than re-encrypting the few installed rows would take.
     std::thread::sleep(Duration::from_secs(3));
-    assert!(!other.store.has_to_forget(), "it waits for the snapshot");
+    assert!(!other.store.has_to_forget(), "re-encryption waits for the partial snapshot");
     let mut writer = other.shard.resume(other.shard.partial().unwrap()).unwrap();
     while let Some(chunk) = reader.next_chunk().unwrap() {
         writer.write(&chunk).unwrap();

@@ -1,6 +1,6 @@
-//! Avoids transferring snapshot chunks whose rows the receiver already has. Rows at one entry are equal on all
-//! replicas, and most are still equal many entries later. So data that came from a former leader, or from a time whose
-//! log was purged since, need not be sent again.
+//! Avoids transferring snapshot chunks whose rows the receiver already has. All replicas have the same rows at a given
+//! entry, and most rows are unchanged many entries later. Rows received from a former leader, or applied from entries
+//! that have since been purged, therefore need not be sent again.
 
 use aws_lc_rs::digest::{SHA256, digest};
 use bytes::Bytes;
@@ -12,24 +12,25 @@ use crate::error::StoreError;
 use crate::shard::ShardStore;
 use crate::state::RowsView;
 
-/// The fingerprint of a chunk, by which a receiver recognises it among its own rows.
+/// The fingerprint of a chunk, with which a receiver can rebuild the chunk from its own rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChunkPrint {
-    /// Its number.
+    /// The chunk's number.
     pub number: u32,
-    /// The key of its first row, led by the table.
+    /// The table-prefixed key of the chunk's first row.
     pub first: Vec<u8>,
-    /// That of its last row.
+    /// The table-prefixed key of the chunk's last row.
     pub last: Vec<u8>,
-    /// The SHA-256 of its bytes.
+    /// The SHA-256 hash of the encoded chunk.
     pub hash: [u8; 32],
 }
 
 impl ChunkPrint {
-    /// That of a chunk. None: it is the first or the last one, which say something of the whole snapshot and always travel.
+    /// Computes a chunk's fingerprint. Returns `None` for the first and last chunk, which describe the whole snapshot
+    /// and are always sent.
     ///
     /// # Errors
-    /// It is no chunk, or damaged.
+    /// Fails if the bytes are not a valid chunk.
     pub fn of(bytes: &[u8]) -> Result<Option<Self>, CodecError> {
         let Chunk { number, mark, rows, total } = Chunk::decode(bytes)?;
         let (Some((first, _)), Some((last, _)), None, None) = (rows.first(), rows.last(), mark, total) else {
@@ -43,10 +44,10 @@ fn hash(bytes: &[u8]) -> [u8; 32] {
     digest(&SHA256, bytes).as_ref().try_into().expect("SHA-256 has 32 bytes")
 }
 
-/// See [`ShardStore::same_chunk`].
+/// See [`ShardStore::rebuild_chunk`].
 pub(crate) fn same_chunk(store: &ShardStore, print: &ChunkPrint) -> Result<Option<Bytes>, StoreError> {
     let shard = &store.rows.shard;
-    // The one that is not taken in any further may be about to be set aside.
+    // Try both unfinished snapshots, because an interrupted snapshot may not have become the base yet.
     let unfinished = shard.unfinished.all().map(|row| row.keyspace);
     let own = shard.applied().map(|_| shard.current().row.keyspace);
     for keyspace in unfinished.chain(own) {

@@ -1,33 +1,33 @@
 //! The binary format of a snapshot chunk.
 //!
-//! `version ‖ number ‖ flags ‖ rows in the chunk ‖ body ‖ CRC32C`. The body of chunk 0 starts with the applied mark
-//! (length, bytes); then come rows: table, key length, key, value length, value. The last chunk ends with the count of
-//! all rows.
+//! A chunk is `version ‖ number ‖ flags ‖ row count ‖ body ‖ CRC32C`. The body of chunk 0 starts with the
+//! length-prefixed applied mark. Each row is `table ‖ key length ‖ key ‖ value length ‖ value`. The body of the last
+//! chunk ends with the total number of rows.
 
 use bytes::Bytes;
 
 use crate::codec::{CodecError, Cursor, put_varint};
 use crate::mark::AppliedMark;
 
-/// Longest chunk, in bytes.
+/// The maximum size of a chunk.
 pub const CHUNK_BYTES: usize = 1 << 20;
-/// Longest key and value of a row together, in bytes.
+/// The maximum combined size of a row's key and value, in bytes.
 pub(crate) const MAX_ROW: usize = CHUNK_BYTES / 2;
 
 const VERSION: u8 = 1;
 const LAST: u8 = 1;
 const HEADER: usize = 1 + 4 + 1 + 4;
 
-/// A chunk being filled.
+/// Builds one chunk.
 pub(crate) struct ChunkBuilder {
     bytes: Vec<u8>,
     rows: u32,
-    /// Bytes beyond which it takes no more than one row.
+    /// The size at which the chunk is full. Only the first row may exceed it.
     full: usize,
 }
 
 impl ChunkBuilder {
-    /// Chunk `number`, which is full at so many bytes; the first one needs the mark.
+    /// Starts the chunk `number`, which is full at `target_bytes`. Chunk 0 requires `mark`.
     pub(crate) fn new(number: u32, mark: Option<&AppliedMark>, full: usize) -> Self {
         let mut bytes = vec![VERSION];
         bytes.extend_from_slice(&number.to_be_bytes());
@@ -40,7 +40,7 @@ impl ChunkBuilder {
         Self { bytes, rows: 0, full: full.min(CHUNK_BYTES) }
     }
 
-    /// Adds a row (its key led by the table) unless the chunk is full.
+    /// Adds a row, given its table-prefixed key and its value. Returns `false` if the chunk is full.
     pub(crate) fn add(&mut self, row: &[u8], value: &[u8]) -> bool {
         let after = self.bytes.len() + row.len() + value.len() + 2 * 10 + 8 + 4;
         if after > if self.rows == 0 { CHUNK_BYTES } else { self.full } {
@@ -59,7 +59,7 @@ impl ChunkBuilder {
         self.rows
     }
 
-    /// The chunk; `total` rows of all chunks if it is the last.
+    /// Returns the encoded chunk. For the last chunk, `total` is the number of rows in the whole snapshot.
     pub(crate) fn finish(mut self, total: Option<u64>) -> Bytes {
         self.bytes[6..10].copy_from_slice(&self.rows.to_be_bytes());
         if let Some(total) = total {
@@ -72,36 +72,36 @@ impl ChunkBuilder {
     }
 }
 
-/// A row of a chunk: its key led by the table, and its value.
+/// A row of a chunk: its table-prefixed key and its value.
 pub(crate) type Row = (Vec<u8>, Vec<u8>);
 
-/// A chunk that was read.
+/// A decoded chunk.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Chunk {
     pub(crate) number: u32,
-    /// In chunk 0.
+    /// Set only in chunk 0.
     pub(crate) mark: Option<AppliedMark>,
     pub(crate) rows: Vec<Row>,
-    /// In the last chunk.
+    /// The number of rows in the whole snapshot. Set only in the last chunk.
     pub(crate) total: Option<u64>,
 }
 
-/// What a chunk says of itself. Reading it checks all of its bytes.
+/// The header of a chunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChunkHead {
-    /// Its place, from 0.
+    /// The chunk's number, starting at 0.
     pub number: u32,
-    /// Where the rows stand in the log; chunk 0 says so.
+    /// The snapshot's log position. Set only in chunk 0.
     pub mark: Option<AppliedMark>,
-    /// It is the last one.
+    /// Whether this is the last chunk.
     pub last: bool,
 }
 
 impl ChunkHead {
-    /// Reads it.
+    /// Verifies the checksum of the entire chunk, and decodes its header.
     ///
     /// # Errors
-    /// It is no chunk, or damaged.
+    /// Fails if the bytes are not a valid chunk.
     pub fn read(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut cursor = Cursor::new(covered(bytes)?);
         cursor.version(VERSION)?;
@@ -111,7 +111,7 @@ impl ChunkHead {
     }
 }
 
-/// The bytes of a chunk before its checksum, which fits them.
+/// Verifies a chunk's checksum, and returns the bytes that it covers.
 fn covered(bytes: &[u8]) -> Result<&[u8], CodecError> {
     if bytes.len() > CHUNK_BYTES {
         return Err(CodecError::Long(bytes.len() - CHUNK_BYTES));
@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn golden() {
+    fn chunk_encoding_matches_golden_file() {
         let mark = AppliedMark { term: 2, index: 5, membership: Bytes::from_static(b"m") };
         let mut builder = ChunkBuilder::new(0, Some(&mark), CHUNK_BYTES);
         assert!(builder.add(b"\x04room", b"value"));
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_chunk_takes_no_more_and_keeps_the_bound() {
+    fn full_chunk_stays_within_size_limit() {
         let mut builder = ChunkBuilder::new(1, None, CHUNK_BYTES);
         while builder.add(b"\x04key", &[7; 1000]) {}
         assert!(builder.finish(Some(u64::MAX)).len() <= CHUNK_BYTES);

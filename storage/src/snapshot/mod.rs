@@ -1,4 +1,4 @@
-//! Snapshots of a shard: read from a pinned view, installed as a new generation.
+//! Snapshots of a shard. They are read from a point-in-time view, and installed as a new generation of rows.
 
 mod dedup;
 pub(crate) mod format;

@@ -1,5 +1,5 @@
-//! The progress of a snapshot that is being received and is not installed yet. It is a row of the directory, written in
-//! one batch with each chunk's rows, so that both are at the same chunk after a crash.
+//! The progress of a snapshot that is being received. It is stored in a directory row that is written atomically with
+//! each chunk's rows, so that both agree after a crash.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -9,44 +9,43 @@ use crate::state::directory::Keyspace;
 
 const VERSION: u8 = 1;
 
-/// How much of a snapshot was read or taken in: so many chunks, and the CRC-32C over all their bytes. Two sides that agree on
-/// both have the same.
+/// How much of a snapshot has been read or received. A sender and a receiver with equal values have the same chunks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SnapshotProgress {
-    /// Chunks from the first on.
+    /// The number of chunks so far.
     pub chunks: u32,
-    /// Over their bytes.
+    /// The CRC-32C over the bytes of those chunks.
     pub crc: u32,
 }
 
 impl SnapshotProgress {
-    /// With the next chunk.
+    /// Returns the progress after one more chunk.
     pub(crate) fn and(self, chunk: &[u8]) -> Self {
         Self { chunks: self.chunks + 1, crc: crc32c::crc32c_append(self.crc, chunk) }
     }
 }
 
-/// A snapshot of which some chunks are here, beside the shard's rows.
+/// A partly received snapshot, which is stored alongside the shard's rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Partial {
-    /// The last entry that the snapshot holds.
+    /// The last log entry that the snapshot includes.
     pub last: LogPosition,
-    /// What is here of it.
+    /// The chunks received so far.
     pub taken: SnapshotProgress,
 }
 
-/// The directory's row for a partly received snapshot.
+/// The directory row of a partly received snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PartialRow {
-    /// Where its rows are.
+    /// The keyspace that holds the received rows.
     pub(crate) keyspace: Keyspace,
     pub(crate) taken: SnapshotProgress,
-    /// Rows in these chunks.
+    /// The number of rows received so far.
     pub(crate) rows: u64,
-    /// The last chunk is among them.
+    /// Whether the last chunk has been received.
     pub(crate) complete: bool,
     pub(crate) mark: AppliedMark,
-    /// The last row's key, led by its table.
+    /// The table-prefixed key of the last received row.
     pub(crate) last_key: Vec<u8>,
 }
 
@@ -83,12 +82,12 @@ impl PartialRow {
     }
 }
 
-/// The snapshots of a shard that are not installed. Only who has the right to take one in changes them.
+/// A shard's snapshots that are not installed. Only the holder of the shard's `InstallClaim` changes them.
 #[derive(Default)]
 pub(crate) struct UnfinishedSnapshots {
-    /// The one that is taken in.
+    /// The snapshot that is being received.
     partial: Mutex<Option<PartialRow>>,
-    /// What there is of an earlier one, to be compared with it.
+    /// An earlier partial snapshot, whose rows are reused to avoid transferring the same chunks again.
     base: Mutex<Option<PartialRow>>,
 }
 
@@ -109,12 +108,12 @@ impl UnfinishedSnapshots {
         *self.base.lock().unwrap_or_else(PoisonError::into_inner) = row;
     }
 
-    /// Both, as far as they are there.
+    /// Returns the base and the partial snapshot, if they exist.
     pub(crate) fn all(&self) -> impl Iterator<Item = PartialRow> {
         [self.base(), self.partial()].into_iter().flatten()
     }
 
-    /// What changes as long as one is taken in.
+    /// Returns the most recent unfinished snapshot. The result changes with every received chunk.
     pub(crate) fn newest(&self) -> Option<Partial> {
         self.partial().or_else(|| self.base()).map(|row| row.partial())
     }
@@ -127,7 +126,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn golden() {
+    fn partial_row_matches_golden_file() {
         let mark = AppliedMark { term: 3, index: 258, membership: Bytes::from_static(b"voters") };
         let taken = SnapshotProgress { chunks: 2, crc: 0x1234_5678 };
         let row = PartialRow { keyspace: 7, taken, rows: 513, complete: false, mark, last_key: b"\x04room".to_vec() };
@@ -136,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn two_that_took_the_same_agree() {
+    fn progress_is_equal_only_for_identical_chunks() {
         let one = SnapshotProgress::default().and(b"one").and(b"two");
         assert_eq!(one, SnapshotProgress { chunks: 2, crc: crc32c::crc32c(b"onetwo") });
         assert_ne!(one, SnapshotProgress::default().and(b"one").and(b"twO"));

@@ -1,4 +1,5 @@
-//! Reading a snapshot, chunk by chunk, from a pinned view: from the first chunk, or from any that was read before.
+//! Reads a snapshot chunk by chunk from a point-in-time view, starting at the first chunk or after any chunk that was
+//! read before.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -12,25 +13,25 @@ use crate::error::SnapshotError;
 use crate::mark::AppliedMark;
 use crate::state::RowsView;
 
-/// A shard's rows as they were when it was made. It holds its view, and with it the space of rows that were dropped since, until
-/// it goes. Beside that it remembers where each chunk begins: some 100 bytes for each.
+/// A shard's rows at the time of the snapshot. Until this is dropped, its view prevents reclaiming the space of rows
+/// deleted since. It also remembers where each chunk starts, at about 100 bytes per chunk.
 pub struct SnapshotSource {
     view: RowsView,
     mark: AppliedMark,
-    /// Bytes at which a chunk is full.
+    /// The target size of a chunk.
     chunk_bytes: usize,
-    /// Where the chunks begin that follow those which were read, in order.
+    /// For each chunk read so far, the start of the following chunk.
     begins: Mutex<Vec<ChunkStart>>,
 }
 
-/// Where a chunk begins.
+/// The start of a chunk.
 #[derive(Clone)]
 struct ChunkStart {
-    /// A key led by its table; none after the last chunk.
+    /// The table-prefixed key at which the chunk starts, or `None` after the last chunk.
     key: Option<Vec<u8>>,
-    /// Rows of the chunks before.
+    /// The number of rows in all earlier chunks.
     rows: u64,
-    /// The chunks before.
+    /// The progress after all earlier chunks.
     taken: SnapshotProgress,
 }
 
@@ -41,18 +42,19 @@ impl SnapshotSource {
         Ok(Arc::new(Self { view, mark, chunk_bytes, begins: Mutex::default() }))
     }
 
-    /// Where the snapshot stands in the log.
+    /// Returns the snapshot's log position.
     pub fn mark(&self) -> &AppliedMark {
         &self.mark
     }
 
-    /// Reads from the first chunk on.
+    /// Returns a reader that starts at the first chunk.
     pub fn reader(self: &Arc<Self>) -> SnapshotReader {
         let first = ChunkStart { key: Some(Vec::new()), rows: 0, taken: SnapshotProgress::default() };
         SnapshotReader { source: Arc::clone(self), at: first }
     }
 
-    /// Reads on after the chunks that somebody took, or from the first one if they are not known to be this snapshot's.
+    /// Returns a reader that resumes after a receiver's `progress`, or starts at the first chunk if that does not match
+    /// this snapshot.
     pub fn reader_after(self: &Arc<Self>, taken: SnapshotProgress) -> SnapshotReader {
         let known = (taken.chunks as usize).checked_sub(1).and_then(|at| self.begins().get(at).cloned());
         match known.filter(|begin| begin.taken == taken) {
@@ -65,7 +67,7 @@ impl SnapshotSource {
         self.begins.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Remembers where the next chunk begins.
+    /// Remembers where the next chunk starts.
     fn remember(&self, begin: &ChunkStart) {
         let mut begins = self.begins();
         if begins.len() + 1 == begin.taken.chunks as usize {
@@ -81,25 +83,24 @@ pub struct SnapshotReader {
 }
 
 impl SnapshotReader {
-    /// What it reads.
     pub fn source(&self) -> &Arc<SnapshotSource> {
         &self.source
     }
 
-    /// Where the snapshot stands in the log.
+    /// Returns the snapshot's log position.
     pub fn mark(&self) -> &AppliedMark {
         &self.source.mark
     }
 
-    /// The chunks before the next one.
+    /// Returns the progress up to the next chunk.
     pub fn taken(&self) -> SnapshotProgress {
         self.at.taken
     }
 
-    /// The next chunk, at most [`CHUNK_BYTES`](super::CHUNK_BYTES) long, or `None` after the last.
+    /// Returns the next chunk of at most [`CHUNK_BYTES`](super::CHUNK_BYTES), or `None` after the last.
     ///
     /// # Errors
-    /// The engine failed, or a row is too long for a chunk.
+    /// Fails if the engine fails, or if a row is too large for a chunk.
     pub fn next_chunk(&mut self) -> Result<Option<Bytes>, SnapshotError> {
         let Some(start) = &self.at.key else {
             return Ok(None);

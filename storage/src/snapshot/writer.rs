@@ -1,4 +1,5 @@
-//! Receives a snapshot: its rows are written chunk by chunk beside the shard's rows, and replace them at the end.
+//! Receives a snapshot. Its rows are written chunk by chunk into a new keyspace, and replace the shard's rows at the
+//! end.
 
 use std::sync::atomic::Ordering;
 
@@ -13,19 +14,19 @@ use crate::shard::ShardStore;
 use crate::state::directory::{self, Keyspace};
 use crate::state::tables::{ShardTables, Tables, drop_keyspace};
 
-/// Writes a snapshot beside the shard's rows; only [`finish`](Self::finish) puts it in their place. Dropped unfinished it
-/// leaves its chunks, for [`ShardStore::resume`]: at most one such snapshot for each shard.
+/// Writes a snapshot alongside the shard's rows, until [`finish`](Self::finish) replaces them. If dropped earlier, it
+/// keeps the received chunks for [`ShardStore::resume`]. A shard has at most one resumable snapshot.
 pub struct SnapshotWriter {
     store: ShardStore,
     keyspace: Keyspace,
-    /// Nothing until the first chunk has come.
+    /// `None` until the first chunk arrives.
     row: Option<PartialRow>,
-    /// What came cannot be part of a snapshot: nothing is kept.
+    /// Whether the received data is invalid, and must be discarded on drop.
     wrong: bool,
 }
 
 impl SnapshotWriter {
-    /// From the first chunk on; what was kept of another is compared with it.
+    /// Starts at the first chunk. An earlier partial snapshot becomes the base, whose rows can be reused.
     pub(crate) fn new(store: ShardStore) -> Result<Self, SnapshotError> {
         let claim = InstallClaim::of(&store)?;
         let tables = &store.rows.tables;
@@ -35,7 +36,7 @@ impl SnapshotWriter {
         Ok(Self { store, keyspace, row: None, wrong: false })
     }
 
-    /// From where another one stopped.
+    /// Resumes where an earlier writer stopped.
     pub(crate) fn resume(store: ShardStore, partial: Partial) -> Result<Self, SnapshotError> {
         let claim = InstallClaim::of(&store)?;
         let row = store.rows.shard.unfinished.partial().filter(|row| row.partial() == partial);
@@ -45,20 +46,20 @@ impl SnapshotWriter {
         Ok(Self { store, keyspace: row.keyspace, row: Some(row), wrong: false })
     }
 
-    /// The term and index of the last entry that the rows contain, once all of them have arrived.
+    /// Returns the term and index of the snapshot's last entry once all chunks have arrived.
     pub fn complete_at(&self) -> Option<(u64, u64)> {
         self.row.as_ref().filter(|row| row.complete).map(|row| row.mark.position())
     }
 
-    /// The chunks that were taken in so far.
+    /// Returns the progress so far.
     pub fn taken(&self) -> SnapshotProgress {
         self.row.as_ref().map(|row| row.taken).unwrap_or_default()
     }
 
-    /// Takes the next chunk. Blocks.
+    /// Writes the next chunk. Blocks.
     ///
     /// # Errors
-    /// The chunk is damaged or out of order, or the engine failed.
+    /// Fails if the chunk is corrupt or out of order, or if the engine fails.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
         let expected = self.taken().chunks;
         let chunk = Chunk::decode(bytes).map_err(|source| SnapshotError::Chunk { number: expected, source })?;
@@ -97,7 +98,7 @@ impl SnapshotWriter {
         Ok(())
     }
 
-    /// The earlier snapshot that this one was compared with is of no use any more.
+    /// Drops the base snapshot, which is no longer needed.
     fn drop_base(&self) -> Result<(), StoreError> {
         let (rows, shard) = (&self.store.rows, &self.store.rows.shard);
         let Some(base) = shard.unfinished.base() else { return Ok(()) };
@@ -115,16 +116,16 @@ impl SnapshotWriter {
         Err(SnapshotError::Incomplete)
     }
 
-    /// The chunks are those of no snapshot, whatever they say of themselves: nothing of them is kept.
+    /// Discards all received chunks. Call it if the chunks are well-formed but known to be invalid.
     pub fn give_up(mut self) {
         self.wrong = true;
     }
 
-    /// Puts the snapshot in the place of the shard's rows, durably, and resets the log to its mark: entries up to
-    /// there go, and those after it too unless the log has that very entry. Blocks.
+    /// Durably replaces the shard's rows with the snapshot, and purges the log up to the snapshot's last entry. Later
+    /// entries are dropped too, unless the log contains exactly that entry. Blocks.
     ///
     /// # Errors
-    /// Chunks are missing, the snapshot is older than what is applied, or storage failed.
+    /// Fails if chunks are missing, if the snapshot is older than the applied state, or if storage fails.
     pub fn finish(mut self) -> Result<AppliedMark, SnapshotError> {
         let row = self.row.take().filter(|row| row.complete).ok_or(SnapshotError::Incomplete)?;
         let rows = &self.store.rows;
@@ -134,12 +135,13 @@ impl SnapshotWriter {
             self.wrong = true;
             return Err(SnapshotError::Old { applied: applied.index, offered: row.mark.index });
         }
-        // While both are there. Nothing else makes the disk forget what these rows leave behind.
+        // Compare while both generations exist. If the old rows hold content that has been erased since, nothing else
+        // would schedule a scrub for it.
         let erased = rows.applied().is_some() && rows.lack_erasures_of(row.keyspace)?;
         if erased {
             rows.tables.note_replaced()?;
         }
-        // Should the switch fail, it is unknown which generation counts: a restart knows, and sweeps.
+        // If the switch fails, it is unknown which generation is current. A restart finds out, and drops the other.
         let old = rows.tables.switch(&rows.shard, row.keyspace, row.mark.clone(), &rows.front)?;
         self.store.log().purge(row.mark.position()).wait().map_err(|e| StoreError::Log(e.to_string()))?;
         failpoint::pass(Point::SnapshotReset);
@@ -155,14 +157,14 @@ impl SnapshotWriter {
 impl Drop for SnapshotWriter {
     fn drop(&mut self) {
         if self.wrong {
-            // A failure here has called the fatal hook; leftovers go at the next start.
+            // A failure has already called the fatal hook, and the next start removes any leftovers.
             let _ = discard(&self.store.rows.tables, &self.store.rows.shard);
         }
         self.store.rows.shard.installing.store(false, Ordering::Release);
     }
 }
 
-/// Drops what is kept of a snapshot that is not taken in any further, unless that goes on just now.
+/// Drops an unfinished snapshot and its base, unless the snapshot has advanced or is being received.
 pub(crate) fn abandon(store: &ShardStore, partial: Partial) -> Result<(), SnapshotError> {
     let Ok(_claim) = InstallClaim::of(store) else { return Ok(()) };
     let shard = &store.rows.shard;
@@ -178,7 +180,8 @@ pub(crate) fn abandon(store: &ShardStore, partial: Partial) -> Result<(), Snapsh
     Ok(())
 }
 
-/// Keeps what there is of the shard's unfinished snapshot, for the next one to be compared with. Of two such the one that got further.
+/// Turns the shard's partial snapshot into the base for the next transfer. If a base already exists, keeps whichever
+/// got further.
 fn set_aside(tables: &Tables, shard: &ShardTables) -> Result<(), StoreError> {
     let Some(row) = shard.unfinished.partial() else { return Ok(()) };
     let (kept, gone) = match shard.unfinished.base() {
@@ -206,7 +209,7 @@ fn discard(tables: &Tables, shard: &ShardTables) -> Result<(), StoreError> {
     Ok(())
 }
 
-/// The right to take a snapshot in; one holder at a time.
+/// The exclusive right to receive a snapshot for a shard.
 struct InstallClaim<'a> {
     shard: &'a ShardTables,
     kept: bool,
@@ -221,7 +224,7 @@ impl<'a> InstallClaim<'a> {
         Ok(Self { shard, kept: false })
     }
 
-    /// A writer has it from now on.
+    /// Passes the claim to a `SnapshotWriter`, which releases it on drop.
     fn keep(mut self) {
         self.kept = true;
     }

@@ -1,5 +1,5 @@
-//! The directory in keyspace 0: which keyspace holds which shard, how far each shard is applied, the progress of
-//! incoming snapshots, and the promises of removed replicas.
+//! The directory, which is the store's metadata in keyspace 0. It records each shard's keyspace and applied mark, the
+//! progress of incoming snapshots, and the votes and log positions of removed replicas.
 
 use std::collections::BTreeMap;
 
@@ -19,37 +19,35 @@ const NEXT: u8 = b'N';
 const SHARD: u8 = b'S';
 const MARK: u8 = b'A';
 const PARTIAL: u8 = b'P';
-/// Programs that do not know this kind pass over it.
+/// Older releases ignore this row kind and the three below.
 const FORMER: u8 = b'F';
-/// Likewise.
 const FORGETTING: u8 = b'E';
-/// Likewise.
 const LEFT: u8 = b'L';
-/// Likewise; to them its keyspace is one that nobody uses.
+/// Older releases treat the keyspace of a base snapshot as unused.
 const BASE: u8 = b'B';
 const VERSION: u8 = 1;
 
-/// A keyspace's number: the first four bytes of its keys.
+/// A keyspace's number, which forms the first four bytes of its keys.
 pub(crate) type Keyspace = u32;
 
-/// Bytes of keyspace and table before a row's own key.
+/// The size of the keyspace and table prefix before a row's own key.
 pub(crate) const PREFIX: usize = 5;
 
-/// The key of a row of `keyspace`.
+/// Builds the engine key of a row.
 pub(crate) fn row_key(keyspace: Keyspace, table: u8, key: &[u8]) -> Vec<u8> {
     let mut out = Vec::with_capacity(PREFIX + key.len());
     put_row_key(&mut out, keyspace, table, key);
     out
 }
 
-/// Appends the same.
+/// Appends the engine key of a row to `out`.
 pub(crate) fn put_row_key(out: &mut Vec<u8>, keyspace: Keyspace, table: u8, key: &[u8]) {
     out.extend_from_slice(&keyspace.to_be_bytes());
     out.push(table);
     out.extend_from_slice(key);
 }
 
-/// Where keys of `keyspace` start.
+/// Returns the lowest key of `keyspace`.
 pub(crate) fn keyspace_start(keyspace: Keyspace) -> Vec<u8> {
     keyspace.to_be_bytes().to_vec()
 }
@@ -90,14 +88,15 @@ pub(crate) fn left_key() -> Vec<u8> {
     row_key(0, LEFT, b"")
 }
 
-/// Since when replicas that have left this node may still lie on the disk, microseconds UTC; 0 until somebody says it.
+/// Encodes since when rows of removed replicas may remain on the disk, in microseconds UTC. 0 means that the time is
+/// not set yet.
 pub(crate) fn left_row(since_us: i64) -> Vec<u8> {
     let mut out = vec![VERSION];
     out.extend_from_slice(&since_us.to_be_bytes());
     out
 }
 
-/// Reads [`left_row`].
+/// Decodes [`leftovers_row`].
 pub(crate) fn read_left_row(row: &[u8]) -> Result<i64, CodecError> {
     let mut cursor = Cursor::new(row);
     cursor.version(VERSION)?;
@@ -106,7 +105,7 @@ pub(crate) fn read_left_row(row: &[u8]) -> Result<i64, CodecError> {
     Ok(since_us)
 }
 
-/// The store the state belongs to.
+/// Encodes the ids of the store and cluster that the state belongs to.
 pub(crate) fn store_row(store: [u8; 16], cluster: Option<ClusterId>) -> Vec<u8> {
     let mut out = vec![VERSION];
     out.extend_from_slice(&store);
@@ -116,7 +115,7 @@ pub(crate) fn store_row(store: [u8; 16], cluster: Option<ClusterId>) -> Vec<u8> 
     out
 }
 
-/// Reads [`store_row`].
+/// Decodes [`store_row`].
 pub(crate) fn read_store_row(row: &[u8]) -> Result<([u8; 16], Option<ClusterId>), CodecError> {
     let mut cursor = Cursor::new(row);
     cursor.version(VERSION)?;
@@ -126,13 +125,14 @@ pub(crate) fn read_store_row(row: &[u8]) -> Result<([u8; 16], Option<ClusterId>)
     Ok((store, cluster))
 }
 
-/// Where a shard's rows are.
+/// The directory row that locates a shard's rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ShardRow {
     pub(crate) keyspace: Keyspace,
-    /// The shard is being removed from this node.
+    /// Whether the shard is being removed from this node.
     pub(crate) removed: bool,
-    /// Where the last installed snapshot ended. The log is reset to it after the rows were switched.
+    /// The last entry of the most recently installed snapshot. The log is reset to it after the rows have been
+    /// switched.
     pub(crate) installed: Option<LogPosition>,
 }
 
@@ -159,21 +159,22 @@ impl ShardRow {
     }
 }
 
-/// The row of an applied mark, and up to which index the log was known to be durable when it was written: a state may
-/// be ahead of its own log (a quorum elsewhere committed), but a log that ends below that index has lost entries.
+/// Encodes an applied mark together with `logged`, the index up to which the log was durable at that time. The state
+/// may be ahead of its own log, because a quorum of other nodes can commit an entry. But a log that ends before
+/// `logged` has lost entries.
 pub(crate) fn mark_row(mark: &AppliedMark, logged: u64) -> Vec<u8> {
     let mut out = logged.to_be_bytes().to_vec();
     out.extend_from_slice(&mark.encode());
     out
 }
 
-/// Reads [`mark_row`].
+/// Decodes [`mark_row`].
 pub(crate) fn read_mark_row(row: &[u8]) -> Result<(AppliedMark, u64), CodecError> {
     let (logged, mark) = row.split_first_chunk::<8>().ok_or(CodecError::Short)?;
     Ok((AppliedMark::decode(mark)?, u64::from_be_bytes(*logged)))
 }
 
-/// A shard as the directory has it.
+/// A shard's entry in the directory.
 #[derive(Clone, Debug)]
 pub(crate) struct ListedShard {
     pub(crate) row: ShardRow,
@@ -181,7 +182,7 @@ pub(crate) struct ListedShard {
     pub(crate) logged: u64,
 }
 
-/// The directory's rows of one shard.
+/// Looks up a shard in the directory.
 pub(crate) fn find(view: &dyn View, shard: ShardId) -> Result<Option<ListedShard>, StoreError> {
     let Some(row) = view.get(&shard_key(shard))? else {
         return Ok(None);
@@ -194,7 +195,7 @@ pub(crate) fn find(view: &dyn View, shard: ShardId) -> Result<Option<ListedShard
     Ok(Some(ListedShard { row, mark, logged }))
 }
 
-/// All shards of the directory.
+/// Lists all shards in the directory.
 pub(crate) fn list(view: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, StoreError> {
     let mut shards = Vec::new();
     for id in ids(view, SHARD)? {
@@ -203,7 +204,7 @@ pub(crate) fn list(view: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, Store
     Ok(shards)
 }
 
-/// The shards that have a row of a kind.
+/// Lists the shards that have a directory row of this kind.
 fn ids(view: &dyn View, kind: u8) -> Result<Vec<ShardId>, StoreError> {
     let mut ids = Vec::new();
     let visit = &mut |key: &[u8], _: &[u8]| {
@@ -214,12 +215,12 @@ fn ids(view: &dyn View, kind: u8) -> Result<Vec<ShardId>, StoreError> {
     Ok(ids)
 }
 
-/// The snapshots that are not installed.
+/// Lists the partly received snapshots.
 pub(crate) fn partials(view: &dyn View) -> Result<Vec<(ShardId, PartialRow)>, StoreError> {
     partials_of(view, PARTIAL)
 }
 
-/// What there is of earlier ones, with which they are compared.
+/// Lists the base snapshots: earlier partial snapshots whose rows a new transfer can reuse.
 pub(crate) fn bases(view: &dyn View) -> Result<Vec<(ShardId, PartialRow)>, StoreError> {
     partials_of(view, BASE)
 }
@@ -234,13 +235,13 @@ fn partials_of(view: &dyn View, kind: u8) -> Result<Vec<(ShardId, PartialRow)>, 
     Ok(partials)
 }
 
-/// What the replica of a shard had promised that was removed last.
+/// Returns the vote and log position of the shard's most recently removed replica.
 pub(crate) fn former(view: &dyn View, shard: ShardId) -> Result<Option<FormerReplica>, StoreError> {
     let row = view.get(&former_key(shard))?;
     Ok(row.map(|row| FormerReplica::decode(&row)).transpose()?)
 }
 
-/// The same of all shards.
+/// Returns the removed replicas of all shards.
 pub(crate) fn formers(view: &dyn View) -> Result<BTreeMap<ShardId, FormerReplica>, StoreError> {
     let mut formers = BTreeMap::new();
     for id in ids(view, FORMER)? {
@@ -249,13 +250,13 @@ pub(crate) fn formers(view: &dyn View) -> Result<BTreeMap<ShardId, FormerReplica
     Ok(formers)
 }
 
-/// What may still have to leave the disk.
+/// Returns the erased data that may still be on the disk.
 pub(crate) fn forgetting(view: &dyn View) -> Result<Option<PendingErasures>, StoreError> {
     let row = view.get(&forgetting_key())?;
     Ok(row.map(|row| PendingErasures::decode(&row)).transpose()?)
 }
 
-/// The next keyspace to give out.
+/// Returns the next keyspace to allocate.
 pub(crate) fn next_keyspace(view: &dyn View) -> Result<Keyspace, StoreError> {
     match view.get(&next_key())? {
         Some(row) => {
@@ -271,7 +272,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn golden() {
+    fn directory_rows_match_golden_files() {
         let mark = AppliedMark { term: 3, index: 258, membership: Bytes::from_static(b"voters") };
         crate::golden::check("applied_mark", &mark.encode());
         assert_eq!(AppliedMark::decode(&mark.encode()), Ok(mark.clone()));

@@ -1,8 +1,8 @@
-//! The Raft promises of a replica that was removed from this node.
+//! The Raft state that is kept from a replica that was removed from this node.
 //!
-//! Consensus lets a node forget its vote and its log only if it never takes part again. A shard may return to a node,
-//! so the former replica's vote and last log position are kept: the next replica begins with that vote, and counts as
-//! behind until its own log has reached that position.
+//! Raft lets a node forget its vote and log only if it never participates again. A shard may return to a node, so the
+//! former replica's vote and last log position are kept. The next replica begins with that vote, and counts as behind
+//! until its own log reaches that position.
 
 use crate::codec::{CodecError, Cursor};
 use crate::log::Front;
@@ -11,18 +11,18 @@ use crate::mark::{LogPosition, Vote};
 
 const VERSION: u8 = 1;
 
-/// The directory's row for a removed replica.
+/// The directory row of a removed replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FormerReplica {
-    /// The number that the log gave it, which tells it from the next one.
+    /// The replica's shard number in the log, which distinguishes it from the next replica.
     pub(crate) number: u32,
     pub(crate) vote: Option<Vote>,
-    /// The last entry that it had, or that one before it had if it had not come as far.
+    /// The replica's last log position, or its own predecessor's if that is higher.
     pub(crate) last: Option<LogPosition>,
 }
 
 impl FormerReplica {
-    /// What is to be kept of a replica that goes.
+    /// Captures the state of a replica that is being removed.
     pub(crate) fn of(front: &Front) -> Self {
         Self { number: front.number, vote: front.vote(), last: front.bounds().last.max(front.floor()) }
     }
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn golden() {
+    fn former_replica_row_matches_golden_file() {
         let row = FormerReplica {
             number: 6,
             vote: Some(Vote { term: 3, node: 0xabcd, committed: false }),

@@ -20,7 +20,7 @@ use crate::seal::opened;
 use directory::{Keyspace, PREFIX, row_key};
 use tables::{ShardTables, Tables};
 
-/// The rows of one shard. Clones share them.
+/// A handle to the rows of one shard. Clones refer to the same rows.
 #[derive(Clone)]
 pub struct ShardRows {
     pub(crate) tables: Arc<Tables>,
@@ -29,26 +29,20 @@ pub struct ShardRows {
 }
 
 impl ShardRows {
-    /// Writes changes and the mark in one atomic batch. Readable on return, durable after a flush; until then the log
-    /// brings them back.
+    /// Writes the changes and the applied mark in one atomic batch. They are readable on return and durable after a
+    /// flush. Until then, replaying the log restores them after a crash.
     ///
     /// # Errors
-    /// The engine failed (the fatal hook was called), or the shard was removed.
+    /// Fails if the shard was removed, or if the engine fails, which calls the fatal hook.
     ///
     /// # Panics
-    /// If the mark goes back.
+    /// If the mark's index decreases.
     pub fn commit(&self, changes: Vec<Change>, mark: AppliedMark) -> Result<(), StoreError> {
         self.commit_erasing(changes, mark, &[])
     }
 
-    /// The same, of changes that erased something from these rows: that has to leave the disk, and the log up to here with it; see
-    /// [`Store::begin_forgetting`](crate::Store::begin_forgetting).
-    ///
-    /// # Errors
-    /// As for [`commit`](Self::commit).
-    ///
-    /// # Panics
-    /// If the mark goes back.
+    /// Like [`commit`](Self::commit), for changes that erase data from the rows in `erased`. Also records that the old
+    /// values, and the log up to this point, need a scrub; see [`Store::begin_scrub`](crate::Store::begin_scrub).
     pub fn commit_erasing(
         &self,
         changes: Vec<Change>,
@@ -58,59 +52,60 @@ impl ShardRows {
         self.tables.commit(&self.shard, &self.front, changes, mark, erased)
     }
 
-    /// Up to where the log was applied.
+    /// Returns the last log entry applied to the rows.
     pub fn applied(&self) -> Option<AppliedMark> {
         self.shard.applied()
     }
 
-    /// Up to where a crash keeps the rows: what the log may be purged to.
+    /// Returns the position up to which the rows survive a crash. The log may be purged up to there.
     pub fn durable(&self) -> Option<LogPosition> {
         self.shard.durable()
     }
 
-    /// Bytes of the rows that were committed since the directory was opened, those of snapshots left out.
+    /// Returns the bytes of rows committed since the store was opened, excluding snapshots.
     pub fn written(&self) -> u64 {
         self.shard.written()
     }
 
-    /// Makes everything committed so far, by all shards, durable. Blocks for as long as the disk takes.
+    /// Makes all commits of all shards durable. Blocks until the disk has finished.
     ///
     /// # Errors
-    /// The engine failed; the fatal hook was called.
+    /// Fails if the engine fails, after calling the fatal hook.
     pub fn flush(&self) -> Result<(), StoreError> {
         self.tables.flush()
     }
 
-    /// Makes what was committed up to this position durable, unless it is. Blocks for as long as the disk takes.
+    /// Makes the commits up to `position` durable, unless they already are. Blocks until the disk has finished.
     ///
     /// # Errors
-    /// The engine failed; the fatal hook was called. Or the shard was removed, so that no flush covers it.
+    /// Fails if the engine fails, after calling the fatal hook. Also fails if the shard was removed, since no flush
+    /// covers it.
     pub fn flush_to(&self, position: LogPosition) -> Result<(), StoreError> {
         self.tables.flush_to(&self.shard, position)?;
         if self.shard.current().gone { Err(StoreError::ShardGone) } else { Ok(()) }
     }
 
-    /// Whether something was erased from the rows of another generation that these still have.
+    /// Returns whether the generation in `keyspace` has erasures that these rows lack.
     pub(crate) fn lack_erasures_of(&self, keyspace: Keyspace) -> Result<bool, StoreError> {
         let next = RowsView::of_keyspace(&self.tables, keyspace);
         Ok(keeping::erasures(self)? != keeping::erasures(&next)?)
     }
 
-    /// The rows as they are now, whatever is committed later.
+    /// Returns a point-in-time view of the rows, which later commits do not change.
     ///
     /// # Errors
-    /// The engine failed, or the shard was removed.
+    /// Fails if the engine fails or the shard was removed.
     pub fn view(&self) -> Result<RowsView, StoreError> {
         RowsView::new(Arc::clone(&self.tables), self.shard.id)
     }
 }
 
-/// A table's keys from `from` to `to`, as keys of the engine.
+/// Converts a table's key range into engine keys.
 fn range(keyspace: Keyspace, table: Table, from: &[u8], to: &[u8]) -> (Vec<u8>, Vec<u8>) {
     (row_key(keyspace, table as u8, from), row_key(keyspace, table as u8, to))
 }
 
-/// Visits rows by keys of the engine, opened where they are sealed.
+/// Scans a range of engine keys, decrypting the rows that are encrypted.
 fn scan(
     tables: &Tables,
     view: &dyn View,
@@ -135,7 +130,7 @@ fn scan(
     failed.map_or(Ok(()), Err)
 }
 
-/// A scan that failed has visited some of the rows: only its status tells.
+/// Treats a failed scan as fatal. It has visited only some of the rows, which only its result reveals.
 fn whole(tables: &Tables, scanned: Result<(), EngineError>) -> Result<(), StoreError> {
     match scanned {
         Err(_) if bug::is(Bug::IteratorStatusIgnored) => Ok(()),
@@ -166,7 +161,7 @@ impl Rows for ShardRows {
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
     ) -> Result<(), StoreError> {
         if table == Table::ContentKey {
-            // Of no rule: whoever reads gets contents that are open.
+            // The table of salts is internal to encryption. Readers get decrypted content instead.
             return Ok(());
         }
         let current = self.shard.current();
@@ -181,7 +176,7 @@ impl Rows for ShardRows {
     }
 }
 
-/// The rows of one shard at one moment.
+/// A point-in-time view of one shard's rows.
 pub struct RowsView {
     tables: Arc<Tables>,
     view: Box<dyn View>,
@@ -190,7 +185,7 @@ pub struct RowsView {
 }
 
 impl RowsView {
-    /// Keyspace and mark come from the same moment as the rows.
+    /// Reads the keyspace and the applied mark from the same view as the rows.
     fn new(tables: Arc<Tables>, shard: ShardId) -> Result<Self, StoreError> {
         let view = tables.engine.view();
         let listed = directory::find(view.as_ref(), shard)?.ok_or(StoreError::ShardGone)?;
@@ -200,23 +195,24 @@ impl RowsView {
         Ok(Self { tables, view, keyspace: listed.row.keyspace, mark: listed.mark })
     }
 
-    /// The rows of any generation as they are now.
+    /// Returns a view of the current rows in any keyspace.
     pub(crate) fn of_keyspace(tables: &Arc<Tables>, keyspace: Keyspace) -> Self {
         Self { tables: Arc::clone(tables), view: tables.engine.view(), keyspace, mark: None }
     }
 
-    /// Up to where the log was applied then.
+    /// Returns the last log entry that was applied when the view was created.
     pub fn applied(&self) -> Option<&AppliedMark> {
         self.mark.as_ref()
     }
 
-    /// All rows from `(table, key)` on (included), in order, with the table's number.
+    /// Visits all rows from the table-prefixed key `start` (inclusive), in order. The visited keys are table-prefixed
+    /// too.
     pub(crate) fn from(&self, start: &[u8], visit: &mut dyn FnMut(&[u8], &[u8]) -> bool) -> Result<(), StoreError> {
         let mut from = directory::keyspace_start(self.keyspace);
         from.extend_from_slice(start);
         let to = directory::keyspace_start(self.keyspace + 1);
         let scanned = scan(&self.tables, self.view.as_ref(), self.keyspace, (&from, &to, false), &mut |key, value| {
-            // Whoever gets the rows has keys of its own.
+            // Skip the table of salts, because the receiver encrypts the rows with its own keys.
             key[PREFIX - 1] == Table::ContentKey as u8 || visit(&key[PREFIX - 1..], value)
         });
         whole(&self.tables, scanned)
@@ -242,7 +238,7 @@ impl Rows for RowsView {
         visit: &mut dyn FnMut(&[u8], &[u8]) -> bool,
     ) -> Result<(), StoreError> {
         if table == Table::ContentKey {
-            // Of no rule: whoever reads gets contents that are open.
+            // The table of salts is internal to encryption. Readers get decrypted content instead.
             return Ok(());
         }
         let (from, to) = range(self.keyspace, table, from, to);

@@ -1,9 +1,8 @@
-//! Tracks data that was erased, or whose rows were replaced, but that may still be on the disk: in older files of the
-//! engine, and in the log. A row of the directory, written in one batch with the change, notes it until it is gone from
-//! both.
+//! Tracks data that was erased, or whose rows were replaced, but that may still be in the engine's older files or in
+//! the log. A directory row, written atomically with the change, records it until a scrub has removed it from both.
 //!
-//! The rows of a replica that has left this node are a separate case, since nothing was erased from them. But this node
-//! does not learn what is erased from that shard later, so another row notes since when they may have been left there.
+//! The leftover rows of a removed replica are a separate case, since nothing was erased from them. But this node does
+//! not learn of later erasures in that shard, so another row records since when such leftovers may exist.
 
 use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};
@@ -19,25 +18,25 @@ use crate::seal::KeyId;
 
 const VERSION: u8 = 1;
 
-/// A keyspace and a table of it.
+/// The key prefix of one table in one keyspace.
 type TablePrefix = [u8; PREFIX];
 
 /// The erased data that may still be on the disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PendingErasures {
-    /// Of each table the first and the last row that something was erased from.
+    /// For each table, the first and last key from which data was erased.
     ranges: BTreeMap<TablePrefix, (Vec<u8>, Vec<u8>)>,
-    /// One of them was long, and the engine keeps long values in files of their own.
+    /// Whether an erased value was large enough to be in a blob file.
     pub(crate) long: bool,
-    /// All rows were sealed with this key: whatever was there before is to go.
+    /// The key with which all rows have been re-encrypted, if any. All their earlier versions must then be scrubbed.
     pub(crate) sealed_again: Option<KeyId>,
-    /// How often something was noted since the start: what comes from the same rows as before is something more. Not written, as a start
-    /// goes on with all of it.
+    /// Counts updates, so that a further erasure in the same rows is noticed during a scrub. It is not stored, because
+    /// a restart repeats the entire scrub.
     times: u64,
 }
 
 impl PendingErasures {
-    /// Something was erased from the row with this key of the engine.
+    /// Records an erasure in the row with this engine key.
     pub(crate) fn add(&mut self, key: &[u8]) {
         let place = *key.first_chunk().expect("rows have a keyspace and a table");
         let (first, last) = self.ranges.entry(place).or_insert_with(|| (key.to_vec(), key.to_vec()));
@@ -49,7 +48,7 @@ impl PendingErasures {
         }
     }
 
-    /// The ranges, each with the first key behind it.
+    /// Returns the key ranges to scrub, each with an exclusive end.
     pub(crate) fn ranges(&self) -> Vec<(Bytes, Bytes)> {
         if self.sealed_again.is_some() {
             return vec![(Bytes::new(), Bytes::from_static(&[0xff; PREFIX]))];
@@ -91,7 +90,7 @@ impl PendingErasures {
 }
 
 impl Tables {
-    /// All rows were sealed with the newest key: what was there before is to leave the disk.
+    /// Schedules a scrub of the entire state, after all rows have been re-encrypted with the newest key.
     pub(crate) fn forget_all(&self) -> Result<(), StoreError> {
         let key = self.sealer.as_ref().map(|sealer| sealer.view());
         self.write_forgetting(Vec::new(), |forgetting| {
@@ -100,7 +99,7 @@ impl Tables {
         })
     }
 
-    /// Writes a batch together with what has to leave the disk because of it.
+    /// Writes a batch atomically with the pending erasures, as changed by `update`.
     pub(super) fn write_forgetting(
         &self,
         mut ops: Vec<WriteOp>,
@@ -120,27 +119,27 @@ impl Tables {
         self.forgetting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What may still have to leave the disk.
+    /// Returns the erased data that may still be on the disk.
     pub(crate) fn to_forget(&self) -> Option<PendingErasures> {
         self.forgetting().clone()
     }
 
-    /// Has the engine begin to forget that. What comes later is for another time.
+    /// Flushes, and starts the engine's scrub of `pending`. Later erasures need another scrub.
     pub(crate) fn begin_forgetting(&self, all: &PendingErasures) -> Result<(), StoreError> {
         self.flush()?;
         self.engine.forget(all.ranges(), all.long).map_err(|e| self.failed(e))
     }
 
-    /// Whether the engine has.
+    /// Advances the engine's scrub, and returns whether it has finished.
     pub(crate) fn has_forgotten(&self) -> Result<bool, StoreError> {
         self.tidy()?;
         self.engine.has_forgotten().map_err(|e| self.failed(e))
     }
 
-    /// Nothing of that is on the disk any more.
+    /// Records that the data in `pending` is no longer on the disk.
     pub(crate) fn forgot(&self, all: &PendingErasures) -> Result<(), StoreError> {
         let mut known = self.forgetting();
-        // What was noted since comes on top: then all of it is done once more.
+        // If more was erased during the scrub, keep everything pending, so that the next scrub repeats it all.
         if known.as_ref() == Some(all) {
             self.write(vec![WriteOp::Delete(directory::forgetting_key().into())])?;
             *known = None;
@@ -151,26 +150,28 @@ impl Tables {
         Ok(())
     }
 
-    /// Drops the rows of a keyspace that hold what was erased from those in their place.
+    /// Drops a replaced keyspace that still holds erased data, and schedules a scrub. Writes `ops` in the same batch.
     pub(crate) fn drop_rows(&self, keyspace: Keyspace, mut others: Vec<WriteOp>) -> Result<(), StoreError> {
         others.extend(drop_keyspace(keyspace));
         let clear = self.is_clear();
         self.write_forgetting(others, |forgetting| forgetting.long |= clear)
     }
 
-    /// Rows are about to be replaced that hold what was erased from the new ones. Should a crash come between, a start can't tell them from
-    /// others that nobody uses.
+    /// Schedules a scrub before rows that still hold erased data are replaced. After a crash during the switch, a start
+    /// could not distinguish them from other unused rows.
     pub(crate) fn note_replaced(&self) -> Result<(), StoreError> {
         let clear = self.is_clear();
         self.write_forgetting(Vec::new(), |forgetting| forgetting.long |= clear)
     }
 
-    /// What is sealed is unreadable once its short rows are gone.
+    /// Returns whether blob files may hold unencrypted data. Encrypted blobs need no scrub, since they are unreadable
+    /// once their salts are gone.
     fn is_clear(&self) -> bool {
         self.sealer.as_ref().is_none_or(|sealer| sealer.view().clear)
     }
 
-    /// Drops the rows of a replica that leaves this node. Others are written over them in time.
+    /// Drops the rows of a removed replica without scheduling a scrub; they are overwritten eventually. Writes `ops` in
+    /// the same batch.
     pub(crate) fn leave_rows(&self, keyspace: Keyspace, mut others: Vec<WriteOp>) -> Result<(), StoreError> {
         others.extend(drop_keyspace(keyspace));
         let _one = self.forgetting();
@@ -180,18 +181,18 @@ impl Tables {
         self.write(others)
     }
 
-    /// Since when replicas that have left may still lie on the disk; 0 until that was said.
+    /// Returns since when rows of removed replicas may remain on the disk, or 0 if the time is not set yet.
     pub(crate) fn left(&self) -> Result<Option<i64>, StoreError> {
         let row = self.engine.get(&directory::left_key()).map_err(|e| self.failed(e))?;
         Ok(row.map(|row| directory::read_left_row(&row)).transpose()?)
     }
 
-    /// Says since when.
+    /// Records since when rows of removed replicas may remain on the disk.
     pub(crate) fn date_left(&self, since_us: i64) -> Result<(), StoreError> {
         self.write(vec![WriteOp::Put(directory::left_key().into(), directory::left_row(since_us).into())])
     }
 
-    /// What they have left behind is to leave the disk now.
+    /// Schedules a scrub of the leftover rows of removed replicas.
     pub(crate) fn forget_left(&self) -> Result<(), StoreError> {
         let clear = self.is_clear();
         let done = vec![WriteOp::Delete(directory::left_key().into())];
@@ -204,7 +205,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn golden() {
+    fn pending_erasures_row_matches_golden_file() {
         let mut all = PendingErasures { long: true, ..PendingErasures::default() };
         for key in [b"\0\0\0\x01\x04c", b"\0\0\0\x01\x04a", b"\0\0\0\x01\x04b", b"\0\0\0\x02\x04z"] {
             all.add(key);

@@ -1,4 +1,5 @@
-//! The tables of all shards on one engine, with their generations, applied marks and flushes.
+//! The tables of all shards on one engine. A shard's rows live in one keyspace, called its current generation, which an
+//! installed snapshot replaces. This module also tracks applied marks and flushes.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -20,7 +21,7 @@ use crate::seal::{Sealer, is_sealed_block};
 use crate::snapshot::partial::{PartialRow, UnfinishedSnapshots};
 use crate::stats::Stats;
 
-/// A shard's generation of rows at this moment.
+/// A shard's current generation of rows.
 pub(crate) struct CurrentGeneration {
     pub(crate) row: ShardRow,
     pub(crate) gone: bool,
@@ -29,18 +30,18 @@ pub(crate) struct CurrentGeneration {
 /// One shard's tables.
 pub(crate) struct ShardTables {
     pub(crate) id: ShardId,
-    /// Read-locked while rows are read, so that a generation is not dropped under a reader; written by the switch to a new one and
-    /// by a removal only, which wait for readers and have new ones wait.
+    /// Read-locked while rows are read, so that a generation is not dropped under a reader. Only a switch to a new
+    /// generation or a removal takes the write lock, which waits for current readers and blocks new ones.
     current: RwLock<CurrentGeneration>,
-    /// Apart from `current`: a commit waits for no reader. Set after the write of its rows.
+    /// Separate from `current`, so that a commit never waits for a reader. Set after the commit's rows are written.
     applied: Mutex<Option<AppliedMark>>,
     durable: Mutex<Option<LogPosition>>,
     /// Held by commits and by the switch to a new generation.
     writing: Mutex<()>,
     pub(crate) installing: AtomicBool,
-    /// The directory has a row of a replica that was here before this one.
+    /// Whether the directory has a row for this shard's previous replica on this node.
     pub(crate) has_former: AtomicBool,
-    /// Bytes of the rows that were committed since the directory was opened.
+    /// The bytes of rows committed since the store was opened.
     written: AtomicU64,
     pub(crate) unfinished: UnfinishedSnapshots,
 }
@@ -54,7 +55,6 @@ impl ShardTables {
         self.current.write().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Up to where the log was applied.
     pub(crate) fn applied(&self) -> Option<AppliedMark> {
         self.applied.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
@@ -63,17 +63,16 @@ impl ShardTables {
         *self.applied.lock().unwrap_or_else(PoisonError::into_inner) = Some(mark);
     }
 
-    /// Up to where a crash keeps the rows.
+    /// Returns the position up to which the rows survive a crash.
     pub(crate) fn durable(&self) -> Option<LogPosition> {
         *self.durable.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Bytes of the rows that were committed since the directory was opened.
     pub(super) fn written(&self) -> u64 {
         self.written.load(Ordering::Relaxed)
     }
 
-    /// Held by whoever changes rows.
+    /// Takes the lock that must be held to change the shard's rows.
     pub(crate) fn writing(&self) -> MutexGuard<'_, ()> {
         self.writing.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -86,16 +85,16 @@ impl ShardTables {
     }
 }
 
-/// The tables of the node.
+/// The tables of all shards on this node.
 pub(crate) struct Tables {
     pub(crate) engine: Arc<dyn Engine>,
     shards: Mutex<BTreeMap<ShardId, Arc<ShardTables>>>,
     next_keyspace: Mutex<Keyspace>,
     /// Held during a flush, so that marks are published in order.
     flushing: Mutex<()>,
-    /// State bytes written since the last flush.
+    /// The bytes written to the state since the last flush.
     unflushed: AtomicU64,
-    /// What may still have to leave the disk.
+    /// The erased data that may still be on the disk.
     pub(super) forgetting: Mutex<Option<PendingErasures>>,
     pub(crate) sealer: Option<Arc<Sealer>>,
     fatal: FatalHook,
@@ -132,12 +131,11 @@ impl Tables {
         self.shards.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// State bytes written since the last flush.
     pub(crate) fn unflushed(&self) -> u64 {
         self.unflushed.load(Ordering::Relaxed)
     }
 
-    /// Takes over a shard that the directory has. All of it is durable.
+    /// Registers a shard from the directory. Its applied mark counts as durable.
     pub(crate) fn adopt(&self, id: ShardId, listed: ListedShard) {
         let durable = listed.mark.as_ref().map(AppliedMark::position);
         let current = CurrentGeneration { row: listed.row, gone: false };
@@ -159,12 +157,12 @@ impl Tables {
         self.shards().get(&id).cloned()
     }
 
-    /// Makes a shard without rows.
+    /// Creates an empty shard.
     pub(crate) fn create(&self, id: ShardId) -> Result<Arc<ShardTables>, StoreError> {
         let row = ShardRow { keyspace: self.new_keyspace()?, removed: false, installed: None };
         self.write(vec![WriteOp::Put(directory::shard_key(id).into(), row.encode().into())])?;
         self.adopt(id, ListedShard { row, mark: None, logged: 0 });
-        Ok(self.shard(id).expect("it was just adopted"))
+        Ok(self.shard(id).expect("the shard was just registered"))
     }
 
     pub(crate) fn new_keyspace(&self) -> Result<Keyspace, StoreError> {
@@ -180,7 +178,7 @@ impl Tables {
         self.write_counted(ops).map(drop)
     }
 
-    /// The same; how many bytes they were.
+    /// Like `write`, but returns the number of bytes written.
     fn write_counted(&self, ops: Vec<WriteOp>) -> Result<u64, StoreError> {
         let bytes: usize = ops.iter().map(op_bytes).sum();
         at(Point::StateWrite).and_then(|()| self.engine.write(WriteBatch { ops })).map_err(|e| self.failed(e))?;
@@ -194,7 +192,7 @@ impl Tables {
         StoreError::Engine(error)
     }
 
-    /// Writes rows of a snapshot that is not installed together with how far it has come.
+    /// Writes rows of an incoming snapshot atomically with its progress.
     pub(crate) fn write_partial(
         &self,
         shard: &ShardTables,
@@ -202,7 +200,7 @@ impl Tables {
         row: &PartialRow,
     ) -> Result<(), StoreError> {
         rows.push(WriteOp::Put(directory::partial_key(shard.id).into(), row.encode().into()));
-        // Until it is written nobody can remove the shard, and with it what is known of the snapshot.
+        // Hold the lock during the write, so that the shard and its snapshot cannot be removed concurrently.
         let current = shard.current();
         if current.gone {
             return Err(StoreError::ShardGone);
@@ -212,7 +210,7 @@ impl Tables {
         Ok(())
     }
 
-    /// Writes changes and the mark together, and with them that something was erased from these rows.
+    /// Atomically writes the changes, the applied mark, and a pending erasure for each row in `erased`.
     pub(crate) fn commit(
         &self,
         shard: &ShardTables,
@@ -235,7 +233,8 @@ impl Tables {
         let row = directory::mark_row(&mark, front.synced().min(mark.index));
         ops.push(WriteOp::Put(directory::mark_key(shard.id).into(), row.into()));
         if shard.has_former.load(Ordering::Relaxed) && front.synced() > 0 && front.floor().is_none() {
-            // Its own log says as much by now, durably, and has had the vote before any entry.
+            // This replica's durable log has caught up with the former replica's, and the vote preceded its first
+            // entry.
             ops.push(WriteOp::Delete(directory::former_key(shard.id).into()));
             shard.has_former.store(false, Ordering::Relaxed);
         }
@@ -246,7 +245,8 @@ impl Tables {
             for (table, key) in erased {
                 let key = directory::row_key(keyspace, *table as u8, key);
                 let before = self.engine.get(&key).map_err(|e| self.failed(e))?;
-                // What is left of a sealed block nobody reads any more: its salts are in short rows.
+                // An old encrypted block needs no blob scrub, because it is unreadable once its rows of salts are
+                // scrubbed.
                 let long = before.is_some_and(|before| before.len() >= LONG_BYTES && !is_sealed_block(&before));
                 if *table == Table::Event {
                     let salts = Table::ContentKey as u8;
@@ -266,12 +266,12 @@ impl Tables {
             })?;
         }
         failpoint::pass(Point::StateCommitted);
-        // After the write: a flush that sees the mark covers the rows.
+        // Set the mark after the write, so that a flush that sees the mark also covers the rows.
         shard.set_applied(mark);
         Ok(())
     }
 
-    /// As the engine gets them.
+    /// Encrypts the changes if encryption is active.
     fn sealed(&self, changes: Vec<Change>) -> Vec<Change> {
         match self.sealer.as_ref().filter(|sealer| sealer.is_active()) {
             Some(sealer) => sealer.seal_changes(changes),
@@ -279,34 +279,33 @@ impl Tables {
         }
     }
 
-    /// All shards here.
     pub(crate) fn all_shards(&self) -> Vec<Arc<ShardTables>> {
         self.shards().values().cloned().collect()
     }
 
-    /// Makes everything written so far durable, and says so.
+    /// Makes all writes durable, and updates each shard's durable position.
     pub(crate) fn flush(&self) -> Result<(), StoreError> {
         let _one = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
         self.flush_now()
     }
 
-    /// Makes a shard's rows durable up to this entry, unless they are: one flush serves all shards that wait for one.
+    /// Makes a shard's rows durable up to `position`, unless they already are. One flush serves all waiting shards.
     pub(crate) fn flush_to(&self, shard: &ShardTables, position: LogPosition) -> Result<(), StoreError> {
         let _one = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
         if shard.durable() >= Some(position) { Ok(()) } else { self.flush_now() }
     }
 
-    /// Has the engine give back what deleted rows take.
+    /// Lets the engine reclaim the space of deleted rows.
     pub(crate) fn tidy(&self) -> Result<(), StoreError> {
         self.engine.tidy().map_err(|e| self.failed(e))
     }
 
-    /// Has the engine look after its work beside.
+    /// Checks the engine's background work. A failure is fatal.
     pub(crate) fn watch(&self) -> Result<(), StoreError> {
         self.engine.watch().map_err(|e| self.failed(e))
     }
 
-    /// One at a time.
+    /// Flushes the engine. The caller must hold `flushing`.
     fn flush_now(&self) -> Result<(), StoreError> {
         let shards: Vec<_> = self.shards().values().cloned().collect();
         let marks: Vec<_> = shards.iter().map(|s| s.applied().map(|mark| mark.position())).collect();
@@ -321,7 +320,7 @@ impl Tables {
         Ok(())
     }
 
-    /// Puts a new generation in the place of the current one, durably; the old one's keyspace.
+    /// Durably replaces the shard's current generation with `keyspace`, and returns the old keyspace.
     pub(crate) fn switch(
         &self,
         shard: &ShardTables,
@@ -348,7 +347,7 @@ impl Tables {
             shard.unfinished.set_partial(None);
             let old = current.row.keyspace;
             current.row = row;
-            // Before the lock goes: nobody sees the new rows with the old mark.
+            // Set the mark under the lock, so that no reader sees the new rows with the old mark.
             shard.set_applied(mark);
             old
         };
@@ -357,7 +356,7 @@ impl Tables {
         Ok(old)
     }
 
-    /// Marks a shard as going and keeps what its replica had promised, durably; its handles fail from here on.
+    /// Durably marks a shard as removed, and saves its replica's vote and log position. Its handles fail from now on.
     pub(crate) fn begin_remove(&self, shard: &ShardTables, former: &FormerReplica) -> Result<(), StoreError> {
         {
             let mut current = shard.current_mut();
@@ -372,14 +371,14 @@ impl Tables {
         self.flush()
     }
 
-    /// Keeps what a replica had promised that is about to go, durably.
+    /// Durably saves the vote and log position of a replica that is about to be removed.
     pub(crate) fn keep_former(&self, id: ShardId, former: &FormerReplica) -> Result<(), StoreError> {
         self.write(vec![WriteOp::Put(directory::former_key(id).into(), former.encode().into())])?;
         self.flush()
     }
 
-    /// Drops the rows of a shard that was marked as going and is out of the log, and those of snapshots that were for it. To be flushed
-    /// before the shard can be made again: the mark is not of the next replica.
+    /// Drops the rows and unfinished snapshots of a shard that is marked as removed and is no longer in the log. Flush
+    /// before creating the shard again, or the `removed` flag could apply to the next replica.
     pub(crate) fn finish_remove(
         &self,
         id: ShardId,
@@ -397,7 +396,7 @@ impl Tables {
         self.leave_rows(keyspace, ops)
     }
 
-    /// Takes over snapshots that can go on, and drops keyspaces that no shard uses: what an interrupted install or removal left.
+    /// Restores the resumable snapshots, and drops the unused keyspaces that an interrupted install or removal left.
     pub(crate) fn sweep(&self) -> Result<(), StoreError> {
         let wanted = |id, row: &PartialRow| {
             self.shard(id).filter(|shard| shard.applied().is_none_or(|applied| applied.index < row.mark.index))
@@ -426,7 +425,7 @@ impl Tables {
                 false
             })?;
             if any {
-                // Or what was dropped before, and is not compacted yet.
+                // The rows may also have been dropped already, but not compacted yet.
                 self.leave_rows(keyspace, Vec::new())?;
             }
         }
@@ -434,10 +433,10 @@ impl Tables {
     }
 }
 
-/// Changes as steps of the engine, in key order: neighbours cost the engine far less than strangers. Their keys stand in one piece
-/// of memory.
+/// Converts changes into engine operations in key order, which the engine inserts much faster. All keys share one
+/// allocation.
 fn ops(keyspace: Keyspace, changes: Vec<Change>) -> Vec<WriteOp> {
-    // Most keys differ within their first bytes, which are compared as one number.
+    // Most keys differ within their first bytes, so compare those as one number.
     let rank = |change: &Change| {
         let mut first = [0; 8];
         first[0] = change.table as u8;
@@ -462,7 +461,7 @@ fn ops(keyspace: Keyspace, changes: Vec<Change>) -> Vec<WriteOp> {
     ops
 }
 
-/// A fail point of the engine's own kind.
+/// Evaluates a fail point, and converts its error into an engine error.
 fn at(point: Point) -> Result<(), EngineError> {
     failpoint::io(point).map_err(|error| EngineError(error.to_string()))
 }
