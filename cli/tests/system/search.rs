@@ -1,4 +1,4 @@
-//! Search, by real processes: what was said is found by who may see it, as it reads now, and by nobody else.
+//! Search with real processes: users find the current text of exactly the messages that they may read.
 
 use std::io::Write;
 use std::process::{Child, Stdio};
@@ -16,21 +16,21 @@ use serde_json::Value;
 use crate::harness::{Cluster, Over, PATIENCE, Person, hansard, request_id, shared};
 
 async fn search(person: &mut Person, text: &str) -> Result<SearchMessagesResponse, Status> {
-    // It is noon where the person is, so that no midnight comes between a message and a search for today's.
+    // Choose an offset at which it is noon, so that midnight cannot fall between a message and a search for today.
     let minute = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() / 60 % (24 * 60);
     let utc_offset_minutes = 12 * 60 - i32::try_from(minute).unwrap();
     let request = SearchMessagesRequest { text: text.to_owned(), utc_offset_minutes, ..Default::default() };
     person.call("SearchService/SearchMessages", &request).await
 }
 
-/// The seqs of what is found now.
+/// Searches once, and returns the seqs of the hits.
 async fn now(person: &mut Person, text: &str) -> Vec<u64> {
     let found = search(person, text).await.unwrap_or_else(|why| panic!("{text}: {why:?}"));
     assert_eq!(found.next_page_token, "");
     found.hits.iter().map(|hit| hit.event.as_ref().expect("a message").seq).collect()
 }
 
-/// The first thing that is found, once there is something.
+/// Searches until there is a hit, and returns the first hit.
 async fn first(person: &mut Person, text: &str) -> SearchHit {
     let deadline = tokio::time::Instant::now() + PATIENCE;
     loop {
@@ -45,13 +45,14 @@ async fn first(person: &mut Person, text: &str) -> SearchHit {
     }
 }
 
-// Promise search-is-safe: A search shows what the person may see, as it reads now, however late the index is.
+// Promise search-is-safe: A search shows only the current text of messages that the user may read, however far the
+// index lags.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn everybody_finds_what_they_may_see_as_it_reads_now() {
+async fn search_finds_current_text_of_readable_messages_only() {
     let cluster = shared();
     let mut alice = Person::connect(cluster, Over::Grpc, 0, "alice").await;
     let mut bob = Person::connect(cluster, Over::WebSocketJson, 1, "bob").await;
-    // No other test says this.
+    // A word that no other test uses.
     let word = format!("w{}", request_id());
     let room = alice.create_room(&format!("room {word}"), Visibility::Private).await.id;
     assert_eq!(alice.say(&room, &format!("{word} before Bob came")).await.seq, 2);
@@ -84,7 +85,7 @@ async fn everybody_finds_what_they_may_see_as_it_reads_now() {
         assert!(!search(&mut eve, bad).await.unwrap_err().message.is_empty(), "{bad}");
     }
 
-    // What is hidden is gone at once, also where the index has not heard of it.
+    // Edited and deleted texts disappear from results at once, even if the index has not caught up.
     let (id, text) = (request_id(), format!("{word} works"));
     let edit = EditMessageRequest { request_id: id, room: room.clone(), target_seq: 5, text, ..Default::default() };
     let _: EditMessageResponse = bob.call("MessageService/EditMessage", &edit).await.unwrap();
@@ -110,27 +111,28 @@ async fn everybody_finds_what_they_may_see_as_it_reads_now() {
     assert_eq!(json["event"]["seq"], "5");
 }
 
-/// A process that is ended with the test.
+/// A child process that is killed on drop.
 struct Ended(Child);
 
 impl Drop for Ended {
     fn drop(&mut self) {
-        // It may have ended by itself, which the test has told.
+        // The process may already have exited, in which case the test has reported it.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
-// Promise search-is-safe: A lost or damaged index is made anew; without one a search says so, and all else goes on.
+// Promise search-is-safe: A lost or damaged index is rebuilt. Without an index, a search returns an error and
+// everything else keeps working.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lost_index_is_made_anew_and_a_worker_alone_serves_all_nodes() {
+async fn lost_index_is_rebuilt_and_standalone_worker_serves_search() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "2"]);
     let mut alice = Person::connect(&cluster, Over::Grpc, 0, "alice").await;
     let room = alice.create_room("ops", Visibility::Private).await.id;
     alice.say(&room, "the quick brown fox").await;
     first(&mut alice, "fox").await;
 
-    // Whoever hosts the index is gone: that is said, and all else goes on.
+    // Without the node that hosts the index, search reports that it is unavailable, and messaging continues.
     cluster.kill(cluster.ready.nodes[0].pid);
     let gone = loop {
         match search(&mut alice, "fox").await {
@@ -150,7 +152,7 @@ async fn a_lost_index_is_made_anew_and_a_worker_alone_serves_all_nodes() {
     first(&mut alice, "fox").await;
     drop(alone);
 
-    // A folder with something else in it than an index is no reason to be without one.
+    // A damaged index is rebuilt at startup.
     let index = cluster.data().join("search/index");
     for file in std::fs::read_dir(&index).unwrap() {
         std::fs::write(file.unwrap().path(), "damaged").unwrap();
@@ -159,7 +161,7 @@ async fn a_lost_index_is_made_anew_and_a_worker_alone_serves_all_nodes() {
     first(&mut alice, "fox").await;
     first(&mut alice, "dog").await;
 
-    // What a disk spoils while the index is in use ends no node either.
+    // Corruption of an index that is in use does not crash the node either.
     let spoilt = std::fs::read_dir(&index).unwrap().map(|file| file.unwrap().path());
     for file in spoilt.filter(|path| path.extension().is_some_and(|kind| kind != "json" && kind != "lock")) {
         let length = usize::try_from(file.metadata().unwrap().len()).unwrap();

@@ -1,4 +1,4 @@
-//! Signing in by a browser, and what other people's pages and links can't do with it.
+//! Browser sign-in, and its protection against other sites' pages and links.
 
 use std::{process::Command, time::Instant};
 
@@ -9,21 +9,21 @@ use crate::{
     people::http_at,
 };
 
-/// Signs in as one of the demonstration's people.
+/// Signs in as a demo user.
 fn sign_in(browser: &Browser, site: &str, name: &str) -> Page {
     let page = browser.post(site, "/v1/sign-in/demo", &json!({ "name": name }).to_string());
     assert_eq!(page.code, 204, "{page:?}");
     page
 }
 
-/// A client command with a token of a page's.
+/// Builds a client command that uses a browser's access token.
 fn command(token: &str, router: &str, args: &[&str]) -> Command {
     let mut command = hansard();
     command.args(args).env("HANSARD_ROUTER", router).env("HANSARD_TOKEN", token);
     command
 }
 
-/// The cookie that a page has set, but for its value.
+/// Returns the attributes of the cookie `name` that a response sets.
 fn cookie(page: &Page, name: &str) -> String {
     let all = page.header("set-cookie");
     let cookie =
@@ -32,7 +32,7 @@ fn cookie(page: &Page, name: &str) -> String {
 }
 
 #[test]
-fn whoever_opens_a_demo_chooses_who_to_be_and_talks_at_both_offices() {
+fn demo_sign_in_allows_a_different_user_at_each_router() {
     let cluster = shared();
     let (here, there) = (&cluster.ready.routers[0], &cluster.ready.routers[1]);
     let browser = Browser::new();
@@ -42,7 +42,8 @@ fn whoever_opens_a_demo_chooses_who_to_be_and_talks_at_both_offices() {
     assert!(names.starts_with(&["alice", "bob", "carol"]), "{offered}");
     assert_eq!(browser.token(&here.url).unwrap_err().reason(), "SIGNED_OUT");
 
-    // In one browser somebody may be another person at each office: cookies know no ports.
+    // One browser can be signed in as a different user at each router. Cookies ignore ports, so the name includes the
+    // port.
     let page = sign_in(&browser, &here.url, "carol");
     sign_in(&browser, &there.url, "dave");
     let port = here.url.rsplit(':').next().unwrap();
@@ -63,7 +64,7 @@ fn whoever_opens_a_demo_chooses_who_to_be_and_talks_at_both_offices() {
 }
 
 #[test]
-fn another_sites_page_gets_nothing_by_the_cookie_that_comes_with_its_requests() {
+fn cross_origin_requests_with_the_session_cookie_are_refused() {
     let site = &shared().ready.routers[0].url;
     let browser = Browser::new();
     sign_in(&browser, site, "erin");
@@ -78,14 +79,14 @@ fn another_sites_page_gets_nothing_by_the_cookie_that_comes_with_its_requests() 
     }
     let (origin, url) = (format!("origin: {site}"), format!("{site}/v1/session/token"));
     assert_eq!(browser.ask(&["-H", &origin, "-H", "sec-fetch-site: same-site", "-X", "POST", &url]).code, 403);
-    browser.token(site).expect("the own page goes on");
+    browser.token(site).expect("a same-origin request still works");
     let page = browser.look(site);
-    assert!(page.header("content-security-policy")[0].contains("frame-ancestors 'none'"), "nobody frames it");
+    assert!(page.header("content-security-policy")[0].contains("frame-ancestors 'none'"), "framing is forbidden");
     assert_eq!(page.header("x-frame-options"), ["DENY"]);
 }
 
 #[test]
-fn each_sign_in_is_a_session_of_its_own_and_ends_the_one_before() {
+fn new_sign_in_replaces_the_previous_session() {
     let site = &shared().ready.routers[0].url;
     let (browser, thief) = (Browser::new(), Browser::new());
     let first = sign_in(&browser, site, "erin").header("set-cookie")[0].split(';').next().unwrap().to_owned();
@@ -95,7 +96,7 @@ fn each_sign_in_is_a_session_of_its_own_and_ends_the_one_before() {
     };
     assert_eq!(with_first().code, 200);
     let second = sign_in(&browser, site, "bob").header("set-cookie")[0].to_owned();
-    assert!(!second.starts_with(&first), "whoever had put a cookie there knows nothing of the new one");
+    assert!(!second.starts_with(&first), "the new session has a new cookie");
     assert_eq!(with_first().code, 401);
     let ended = browser.post(site, "/v1/session/end", "");
     assert_eq!(ended.code, 204);
@@ -104,7 +105,7 @@ fn each_sign_in_is_a_session_of_its_own_and_ends_the_one_before() {
 
 #[test]
 fn signing_out_everywhere_ends_every_browsers_session_within_a_second() {
-    // Nobody else's test is about this one.
+    // No other test uses this user.
     let extra = ExtraRouter::start(shared(), &["--demo-people", "walter"]);
     let (router, one, other) = (&extra.router, Browser::new(), Browser::new());
     sign_in(&one, &router.url, "walter");
@@ -122,7 +123,7 @@ fn signing_out_everywhere_ends_every_browsers_session_within_a_second() {
 }
 
 #[test]
-fn over_tls_the_cookie_goes_nowhere_else() {
+fn cookie_over_tls_is_secure_and_host_only() {
     let router = TlsRouter::start(shared());
     let site = router.extra.router.url.replace("127.0.0.1", "localhost");
     let browser = Browser::credulous();
@@ -131,7 +132,7 @@ fn over_tls_the_cookie_goes_nowhere_else() {
     browser.token(&site).unwrap();
 }
 
-/// A router whose people sign in at a provider.
+/// Starts a router that signs users in through `provider`.
 fn company(provider: &Provider) -> ExtraRouter {
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(secret.path(), Provider::SECRET).unwrap();
@@ -144,7 +145,7 @@ fn company(provider: &Provider) -> ExtraRouter {
 }
 
 #[test]
-fn people_sign_in_at_the_companys_provider_and_the_provider_signs_them_out() {
+fn oidc_sign_in_and_back_channel_logout_work() {
     let provider = Provider::start();
     let extra = company(&provider);
     let site = extra.router.url.replace("127.0.0.1", "localhost");
@@ -167,18 +168,18 @@ fn people_sign_in_at_the_companys_provider_and_the_provider_signs_them_out() {
     {
         assert_eq!(out(&provider.logout_token("zoe", audience, more)).code, 400, "{audience} {more}");
     }
-    browser.token(&site).expect("nothing of that signs anybody out");
+    browser.token(&site).expect("invalid logout tokens have no effect");
     assert_eq!(out(&provider.logout_token("zoe", Provider::CLIENT, "{}")).code, 200);
     let since = Instant::now();
     while browser.token(&site).is_ok() || list().status.success() {
-        assert!(since.elapsed() < PATIENCE, "the session goes on");
+        assert!(since.elapsed() < PATIENCE, "the session has not ended");
     }
 }
 
-// Promise sign-in-is-safe: People sign in by Google, Entra ID, Okta and Keycloak as these are set up by default.
+// Promise sign-in-is-safe: Users can sign in with Google, Entra ID, Okta and Keycloak in their default configurations.
 #[test]
-fn people_and_operators_come_in_by_the_defaults_of_each_vendor() {
-    // Beside each, what docs/administer/sign-in.md has set for it.
+fn oidc_sign_in_works_with_each_vendors_defaults() {
+    // Each vendor has the settings that docs/administer/sign-in.md gives for it.
     for (vendor, settings, operator) in [
         ("google", ["--oidc-require", "hd=example.com"], false),
         ("entra", ["--person-claim", "oid"], true),
@@ -197,9 +198,9 @@ fn people_and_operators_come_in_by_the_defaults_of_each_vendor() {
     }
 }
 
-// Promise sign-in-is-safe: When the company's provider ends one session by its name, no other session ends.
+// Promise sign-in-is-safe: When the identity provider ends one session by its id, no other session ends.
 #[test]
-fn a_session_that_the_provider_ends_by_its_name_ends_alone() {
+fn logout_by_session_id_ends_only_that_session() {
     let provider = Provider::start();
     let extra = company(&provider);
     let site = extra.router.url.replace("127.0.0.1", "localhost");
@@ -216,21 +217,21 @@ fn a_session_that_the_provider_ends_by_its_name_ends_alone() {
         assert_eq!(out.code, 200, "{out:?}");
         let since = Instant::now();
         while ended.token(&site).is_ok() {
-            assert!(since.elapsed() < PATIENCE, "the session goes on");
+            assert!(since.elapsed() < PATIENCE, "the session has not ended");
         }
     };
     sign_out("{}", &second);
-    first.token(&site).expect("the other browser's is another session");
+    first.token(&site).expect("the other browser stays signed in");
     sign_out(r#"{"sid":null}"#, &first);
 }
 
 #[test]
-fn a_link_signs_nobody_in_as_somebody_else_and_leads_to_no_other_site() {
+fn oidc_refuses_foreign_callback_links_and_open_redirects() {
     let provider = Provider::start();
     let extra = company(&provider);
     let site = extra.router.url.replace("127.0.0.1", "localhost");
     provider.person("mallory");
-    // Mallory goes as far as the last step, and sends its link to somebody else.
+    // Mallory stops before the last step, and sends the callback link to a victim.
     let mallory = Browser::new();
     let mut next = format!("{site}/v1/sign-in/oidc");
     while !next.contains("/callback?") {
@@ -241,7 +242,7 @@ fn a_link_signs_nobody_in_as_somebody_else_and_leads_to_no_other_site() {
     let victim = Browser::new();
     let page = victim.look(&next);
     assert!(page.code == 400 && page.header("set-cookie").is_empty(), "{page:?}");
-    // Nor does it help if the victim has begun to sign in.
+    // The link also fails if the victim has started a sign-in.
     victim.look(&format!("{site}/v1/sign-in/oidc"));
     assert_eq!(victim.look(&next).code, 400);
     assert_eq!(victim.token(&site).unwrap_err().code, 401);
@@ -256,7 +257,7 @@ fn a_link_signs_nobody_in_as_somebody_else_and_leads_to_no_other_site() {
 
 // Promise sign-in-is-safe.
 #[test]
-fn who_is_invited_comes_by_a_password_that_nobody_guesses_for_long() {
+fn invitation_sets_a_password_and_guessing_is_rate_limited() {
     let site = &shared().ready.routers[0].url;
     let call = |method: &str, body: Value| -> Page {
         let bearer = format!("authorization: Bearer {}", shared().token("alice"));
@@ -281,7 +282,7 @@ fn who_is_invited_comes_by_a_password_that_nobody_guesses_for_long() {
     assert_eq!(come("short").reason(), "BAD_PASSWORD");
     assert_eq!(come("a sentence to remember").code, 204);
     browser.token(site).unwrap();
-    assert_eq!(Browser::new().ask(&["-H", &link, &format!("{site}/v1/invitation")]).code, 401, "it is good once");
+    assert_eq!(Browser::new().ask(&["-H", &link, &format!("{site}/v1/invitation")]).code, 401, "the link works only once");
 
     let by_at = |site: &str, name: &str, password: &str| {
         Browser::new().post(site, "/v1/sign-in/password", &json!({"name": name, "password": password}).to_string())
@@ -292,10 +293,10 @@ fn who_is_invited_comes_by_a_password_that_nobody_guesses_for_long() {
     assert_eq!(
         (wrong.code, &wrong.body),
         (401, &nobody.body),
-        "nobody hears whether the name or the password is wrong"
+        "a wrong name and a wrong password look the same"
     );
     let routers = shared().ready.routers.iter().cycle().take(11);
     let mut tries = routers.map(|router| by_at(&router.url, "ines@example.com", "yet another one"));
-    let stopped = tries.find(|page| page.code != 401).expect("ten at all routers together");
+    let stopped = tries.find(|page| page.code != 401).expect("the limit is ten across all routers");
     assert!(stopped.code == 429 && !stopped.header("retry-after").is_empty(), "{stopped:?}");
 }

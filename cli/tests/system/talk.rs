@@ -1,4 +1,5 @@
-//! Talking while something happens to the cluster, and the proof that nothing was lost, doubled, reordered or held up.
+//! Background traffic for fault and operations tests. It verifies that no message is lost, duplicated or reordered, and
+//! measures the longest delay.
 
 use std::{
     collections::BTreeMap,
@@ -14,7 +15,7 @@ use tokio::task::JoinHandle;
 
 use crate::harness::Cluster;
 
-/// A client of the SDK that knows every router.
+/// Connects an SDK client that knows every router.
 pub async fn client(cluster: &Cluster, subject: &str) -> Client {
     let routers = cluster.ready.routers.iter().map(|router| router.grpc.clone());
     let mut config = Config::new(routers, cluster.token(subject));
@@ -23,7 +24,7 @@ pub async fn client(cluster: &Cluster, subject: &str) -> Client {
     Client::connect(config).await.expect("connected")
 }
 
-/// Rooms in which senders talk, one message after the other, and a follower of each.
+/// A set of rooms, each with one follower and one sender that sends messages sequentially.
 pub struct Talk {
     senders: Vec<JoinHandle<Sent>>,
     followers: Vec<JoinHandle<BTreeMap<u64, String>>>,
@@ -32,24 +33,24 @@ pub struct Talk {
     reader: Client,
 }
 
-/// What one sender has to show.
+/// One sender's results.
 struct Sent {
     room: String,
-    /// seq by text, as acked.
+    /// The acked seq of each text.
     acked: BTreeMap<String, u64>,
     /// The longest time that one message took.
     stall: Duration,
     started: Instant,
 }
 
-/// What a talk came to.
+/// The total number of acks, and the longest wait for an ack.
 pub struct Outcome {
     pub acked: u64,
     pub stall: Duration,
 }
 
 impl Talk {
-    /// Starts `rooms` senders, who go on until [`Talk::finish`].
+    /// Starts one sender in each of `rooms` rooms. They run until [`Traffic::finish`].
     pub async fn start(cluster: &Cluster, rooms: usize) -> Talk {
         let reader = client(cluster, "bob").await;
         let bob = reader.person();
@@ -57,7 +58,7 @@ impl Talk {
         let (mut senders, mut followers) = (Vec::new(), Vec::new());
         for n in 0..rooms {
             let alice = client(cluster, "alice").await;
-            let room = alice.create_room(&format!("talk {n}"), "", Visibility::Private).await.expect("a room").id;
+            let room = alice.create_room(&format!("load {n}"), "", Visibility::Private).await.expect("a room").id;
             alice.invite(&room, &bob, hansard_client::v1::Role::Member).await.expect("invited");
             let mut follow = reader.follow(&room, Start::After(2)).expect("followed");
             followers.push(tokio::spawn(async move {
@@ -79,12 +80,12 @@ impl Talk {
         Talk { senders, followers, stop, acked, reader }
     }
 
-    /// How many messages were acked until now.
+    /// Returns the number of messages acked so far.
     pub fn acked(&self) -> u64 {
         self.acked.load(Ordering::Relaxed)
     }
 
-    /// Waits until so many messages were acked in all.
+    /// Waits until `acked` messages have been acked in total.
     pub async fn until(&self, acked: u64) {
         while self.acked() < acked {
             assert!(self.senders.iter().any(|sender| !sender.is_finished()), "the senders ended at {}", self.acked());
@@ -92,22 +93,22 @@ impl Talk {
         }
     }
 
-    /// Waits until every sender has been acked `more` times from now: the cluster serves all rooms.
+    /// Waits for an average of `more` further acks per sender, to show that the cluster is serving.
     pub async fn goes_on(&self, more: u64) {
         self.until(self.acked() + more * self.senders.len() as u64).await;
     }
 
-    /// Lets all senders finish, and compares what was acked with the history and with what the followers heard.
+    /// Stops the senders, and asserts that the acks, the history and the followers' events all agree.
     pub async fn finish(self) -> Outcome {
         if self.stop.swap(true, Ordering::Relaxed) {
             panic!("finished twice");
         }
         let (mut acked, mut stall) = (0, Duration::ZERO);
         for (sender, follower) in self.senders.into_iter().zip(self.followers) {
-            let sent = sender.await.expect("a sender that ended well");
-            let heard = follower.await.expect("a follower that ended well");
+            let sent = sender.await.expect("the sender did not panic");
+            let heard = follower.await.expect("the follower did not panic");
             let stored = stored(&self.reader, &sent.room).await;
-            assert_eq!(heard, stored, "the follower heard what is stored, each once");
+            assert_eq!(heard, stored, "the follower received each stored message once");
             let mut by_text = BTreeMap::new();
             for (seq, text) in &stored {
                 assert!(by_text.insert(text.clone(), *seq).is_none(), "{text:?} is stored twice");
@@ -118,7 +119,7 @@ impl Talk {
             let mut order: Vec<(u64, u64)> = by_text.iter().map(|(t, seq)| (t.parse().unwrap(), *seq)).collect();
             order.sort_unstable();
             assert!(order.is_sorted_by_key(|(_, seq)| *seq), "a sender's messages are in the sender's order");
-            assert!(by_text.len() as u64 == sent.acked.len() as u64, "nothing that nobody sent or was told of");
+            assert!(by_text.len() as u64 == sent.acked.len() as u64, "every stored message was acked");
             acked += sent.acked.len() as u64;
             stall = stall.max(sent.stall);
             assert!(sent.started.elapsed() >= sent.stall);
@@ -143,11 +144,11 @@ async fn send(alice: Client, room: String, stop: Arc<AtomicBool>, count: Arc<Ato
         count.fetch_add(1, Ordering::Relaxed);
         n += 1;
     }
-    alice.send(&sent.room, LAST_WORD).await.expect("the last word");
+    alice.send(&sent.room, LAST_WORD).await.expect("the end marker is sent");
     sent
 }
 
-/// seq and text of all messages of a room but the last word.
+/// Returns the text of each of a room's messages by seq, except for the final marker message.
 async fn stored(reader: &Client, room: &str) -> BTreeMap<u64, String> {
     let mut all = BTreeMap::new();
     let mut after = 0;

@@ -1,4 +1,4 @@
-//! What a person at a terminal types, sees, and types next.
+//! CLI usability: name resolution, human-readable output, hints, and configuration errors.
 
 use std::{
     io::Read,
@@ -14,13 +14,13 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
-/// A room's id, as a shell takes it into a variable.
+/// Creates a room, and returns its id as a shell would capture it.
 fn create(cluster: &Cluster, name: &str) -> String {
     cluster.run("alice", 0, &["room", "create", name]).trim().to_owned()
 }
 
 #[test]
-fn who_has_not_come_yet_may_be_invited_and_a_typo_is_told() {
+fn unknown_user_can_be_invited_and_typos_get_a_hint() {
     let cluster = shared();
     let room = create(cluster, "invitations");
     assert!(cluster.run("alice", 0, &["people"]).contains("bob"), "the people of a cluster are known from the start");
@@ -40,23 +40,23 @@ fn who_has_not_come_yet_may_be_invited_and_a_typo_is_told() {
 
 // Promise bad-input-is-refused.
 #[test]
-fn a_name_is_one_in_both_of_its_unicode_forms() {
+fn composed_and_decomposed_names_are_equal() {
     let cluster = shared();
     let room = create(cluster, "Caf\u{e9}");
     cluster.run("Zo\u{eb}", 0, &["room", "list"]);
     let invited = cluster.try_run("alice", 0, &["room", "invite", "Cafe\u{301}", "Zoe\u{308}", "--known"]);
     assert!(invited.status.success(), "{}", said(&invited));
     assert!(cluster.run("Zo\u{eb}", 1, &["room", "list"]).contains(&room));
-    // Whoever comes later comes by the form that issuers write.
+    // A user who signs in later matches by the composed form, which token issuers use.
     cluster.run("alice", 0, &["room", "invite", &room, "Rene\u{301}"]);
     assert!(cluster.run("Ren\u{e9}", 0, &["room", "list"]).contains(&room));
 }
 
 #[test]
-fn tables_show_what_the_next_command_needs() {
+fn commands_accept_the_names_and_seqs_that_tables_show() {
     let cluster = shared();
     let room = create(cluster, "next steps");
-    assert_eq!(room.len(), 32, "the id alone: {room}");
+    assert_eq!(room.len(), 32, "only the id is printed: {room}");
     cluster.run("alice", 0, &["room", "invite", "next steps", "bob"]);
     cluster.run("alice", 0, &["send", "next steps", "first"]);
     cluster.run("alice", 0, &["edit", "next steps", "3", "second"]);
@@ -82,7 +82,7 @@ fn tables_show_what_the_next_command_needs() {
 }
 
 #[test]
-fn history_shows_people_the_newest_as_it_reads_now() {
+fn history_table_shows_newest_messages_with_edits_applied() {
     let cluster = shared();
     let room = create(cluster, "minutes");
     for text in ["one", "two", "three"] {
@@ -103,7 +103,7 @@ fn history_shows_people_the_newest_as_it_reads_now() {
     let json = cluster.run("alice", 0, &["history", &room, "--limit", "3", "--output", "json"]);
     let events: Vec<Value> = json.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!((&events[0]["seq"], &events[2]["text"]), (&"1".into(), &"two".into()));
-    // Half past, where the person is: the machine's minutes and 30 more.
+    // Times are shown in the user's time zone, whose minutes are 30 ahead of UTC's.
     let minute = |time: &str, at: usize| time[at..at + 2].parse::<u32>().unwrap();
     let (all, none) = history(&["--after", "0"]);
     assert_eq!((minute(events[0]["time"].as_str().unwrap(), 14) + 30) % 60, minute(all.lines().next().unwrap(), 20));
@@ -111,7 +111,7 @@ fn history_shows_people_the_newest_as_it_reads_now() {
 }
 
 #[test]
-fn a_reader_that_has_enough_is_no_error() {
+fn closed_stdout_is_not_an_error() {
     let cluster = shared();
     let room = create(cluster, "long");
     let lines: String = (0..20).map(|n| format!("line {n}\n")).collect();
@@ -138,17 +138,18 @@ fn a_reader_that_has_enough_is_no_error() {
         child.stderr.take().unwrap().read_to_string(&mut error).unwrap();
         assert!(child.wait().unwrap().success() && error.is_empty(), "{args:?}: {error}");
     }
-    assert!(cluster.run("alice", 1, &["history", &room]).contains("line 19"), "what is left is said all the same");
+    assert!(cluster.run("alice", 1, &["history", &room]).contains("line 19"), "the remaining lines are still sent");
 }
 
-/// A text as a shell of Windows writes it to a file.
+/// Encodes text as a Windows shell writes it to a file: UTF-16LE with a byte order mark.
 fn utf16(text: &str) -> Vec<u8> {
     format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
-// Promise bad-input-is-refused: Settings, tokens, keys and certificates are read also as Windows saves them.
+// Promise bad-input-is-refused: Settings, tokens, keys and certificates are also read in the encodings that Windows
+// uses.
 #[test]
-fn files_that_windows_saved_are_read() {
+fn utf16_and_bom_files_are_accepted() {
     let cluster = shared();
     let dir = tempfile::tempdir().unwrap();
     let path = |name: &str| dir.path().join(name);
@@ -173,22 +174,22 @@ fn files_that_windows_saved_are_read() {
         let (code, told) = check(&name[..name.len() - 1], &path(name), &[]);
         assert_eq!(code, Some(0), "{told}");
         assert!(told.contains(&format!("name = \"{name}\"")), "{told}");
-        // What is told is a file that says the same.
+        // The output is itself a valid settings file with the same values.
         std::fs::write(path(name), &told).unwrap();
         assert_eq!(check(&name[..name.len() - 1], &path(name), &[]), (Some(0), told));
     }
 }
 
-/// `--check-config`: the exit code, and what it says.
+/// Runs `--check-config`, and returns the exit code and the output.
 fn check(server: &str, config: &Path, args: &[&str]) -> (Option<i32>, String) {
     let output = hansard().args([server, "--check-config", "--config"]).arg(config).args(args).output().unwrap();
     (output.status.code(), String::from_utf8(output.stdout.clone()).unwrap() + &said(&output))
 }
 
-// Promise faults-are-visible: Settings of the wrong kind, and certificates that are missing, do not fit or have
-// expired, are reported before a start.
+// Promise faults-are-visible: Settings of the wrong type, and missing, mismatched or expired certificates, are reported
+// before startup.
 #[test]
-fn settings_that_cannot_work_are_told_before_a_start() {
+fn check_config_reports_unusable_settings() {
     let cluster = shared();
     let dev = cluster.data().join("dev");
     let other = dev.join("node2.key");
@@ -210,7 +211,7 @@ fn settings_that_cannot_work_are_told_before_a_start() {
 }
 
 #[test]
-fn a_third_person_comes_by_one_command_and_a_process_is_killed_by_another() {
+fn dev_env_adds_a_user_and_dev_kill_shows_restart_command() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1"]);
     let data = cluster.data();
     let shell = |script: &str| {

@@ -1,4 +1,4 @@
-//! Threads, mentions, pins and notification settings, live and in history, and one truth for what is unread.
+//! Threads, mentions, pins and notification settings, live and in history, with consistent unread counts.
 
 use hansard_client::{Draft, v1::RoomFilter};
 use hansard_proto::v1::{
@@ -15,16 +15,16 @@ use crate::{
 };
 
 both! {
-    // Promise counts-are-right: A reply stands in the room's one order, and is counted beside the message that began
-    // its thread. That message keeps its thread when it is redacted.
-    replies_stand_in_the_rooms_order_and_beside_their_root,
-    // Promise counts-are-right: A mention is counted and listed on all of the person's devices until it is read; an
-    // edit or a redaction takes it back.
-    who_is_mentioned_is_told_until_it_is_read_on_one_device,
-    pins_are_for_everybody_and_go_with_their_message,
+    // Promise counts-are-right: A reply takes a seq in the room's single order, and is counted on its thread's root
+    // message. The root keeps its thread when it is deleted.
+    replies_appear_in_room_order_and_in_their_thread,
+    // Promise counts-are-right: A mention is counted and listed on all of the user's devices until it is read. An edit
+    // or a deletion withdraws it.
+    mention_stays_unread_until_read_on_any_device,
+    pin_is_shared_and_removed_with_its_message,
 }
 
-/// Sends a message with more than its text; says its seq.
+/// Sends a message that may have more fields than its text, and returns its seq.
 async fn send(person: &mut Person, send: Send) -> u64 {
     let id = request_id();
     person.conn.send(Up::Send(Send { request_id: id.clone(), ..send })).await;
@@ -43,7 +43,7 @@ async fn unread(person: &mut Person, room: &str) -> Unread {
     counts.unread.into_iter().next().expect("a count")
 }
 
-async fn replies_stand_in_the_rooms_order_and_beside_their_root(over: Over) {
+async fn replies_appear_in_room_order_and_in_their_thread(over: Over) {
     let mut alice = Person::connect(shared(), over, 0, "alice").await;
     let mut bob = Person::connect(shared(), over, 1, "bob").await;
     let room = alice.create_room("threads", Visibility::Private).await.id;
@@ -71,7 +71,7 @@ async fn replies_stand_in_the_rooms_order_and_beside_their_root(over: Over) {
     assert_eq!((counts.messages, counts.thread_messages), (2, 1));
 }
 
-async fn who_is_mentioned_is_told_until_it_is_read_on_one_device(over: Over) {
+async fn mention_stays_unread_until_read_on_any_device(over: Over) {
     let name = format!("fay-{}", request_id());
     let mut alice = Person::connect(shared(), over, 0, "alice").await;
     let mut fay = Person::connect(shared(), over, 1, &name).await;
@@ -95,14 +95,14 @@ async fn who_is_mentioned_is_told_until_it_is_read_on_one_device(over: Over) {
 
     let mark = SetReadMark { request_id: request_id(), room: room.clone(), seq: 4 };
     fay.conn.send(Up::ReadMark(mark)).await;
-    // The other device is told; of the invitation it heard by a mark, too.
+    // The other device is notified. Match on the seq, because the invitation also caused a read mark.
     let told = |frame: &Down| matches!(frame, Down::ReadMark(mark) if mark.seq == 4).then_some(());
     phone.frame(told).await;
     let counts = unread(&mut phone, &room).await;
     assert_eq!((counts.messages, counts.mentions, counts.read_seq, counts.head_seq), (0, 0, 4, 4));
 }
 
-async fn pins_are_for_everybody_and_go_with_their_message(over: Over) {
+async fn pin_is_shared_and_removed_with_its_message(over: Over) {
     let mut alice = Person::connect(shared(), over, 0, "alice").await;
     let mut bob = Person::connect(shared(), over, 1, "bob").await;
     let room = alice.create_room("pins", Visibility::Private).await.id;
@@ -121,7 +121,7 @@ async fn pins_are_for_everybody_and_go_with_their_message(over: Over) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_sdk_says_all_that_can_be_said() {
+async fn sdk_supports_threads_mentions_pins_and_notify_settings() {
     let (alice, bob) = (client(shared(), "alice").await, client(shared(), "bob").await);
     let room = alice.create_room("drafts", "", Visibility::Private).await.unwrap().id;
     alice.invite(&room, &bob.person(), Role::Member).await.unwrap();
@@ -131,17 +131,17 @@ async fn the_sdk_says_all_that_can_be_said() {
     let thread = bob.thread(&room, root, 0, 0, 10).await.unwrap();
     assert_eq!(thread.events.iter().map(|event| event.seq).collect::<Vec<_>>(), [root, seq]);
     assert!(bob.mentions(100, "").await.unwrap().mentions.iter().any(|of| of.room == room));
-    alice.edit(&room, seq, "reply to nobody").await.unwrap();
+    alice.edit(&room, seq, "reply, no mention").await.unwrap();
     assert!(bob.mentions(100, "").await.unwrap().mentions.iter().all(|of| of.room != room));
     alice.pin(&room, seq, false).await.unwrap();
-    assert_eq!(bob.pins(&room).await.unwrap()[0].text, "reply to nobody");
+    assert_eq!(bob.pins(&room).await.unwrap()[0].text, "reply, no mention");
     bob.set_notify(&room, RoomNotify::Mentions).await.unwrap();
     let rooms = bob.list_rooms(RoomFilter::Joined, 1_000, "").await.unwrap().rooms;
     assert_eq!(rooms.iter().find(|of| of.id == room).unwrap().notify(), RoomNotify::Mentions);
 }
 
 #[test]
-fn at_a_terminal_one_replies_reads_threads_pins_and_sees_what_was_said_to_one() {
+fn cli_supports_replies_threads_pins_and_mentions() {
     let cluster = shared();
     let room = cluster.run("alice", 0, &["room", "create", "at the terminal"]).trim().to_owned();
     cluster.run("alice", 0, &["room", "invite", &room, "bob"]);

@@ -1,4 +1,4 @@
-//! Traces: one message's spans, from the router over the leader to apply, as a collector gets them.
+//! Tracing: the spans of a message from the router through the leader to apply, as an OTLP collector receives them.
 
 use std::{
     collections::BTreeMap,
@@ -30,7 +30,7 @@ struct Span {
     name: String,
     id: Vec<u8>,
     parent: Vec<u8>,
-    /// The traces that it is linked to.
+    /// The ids of the traces that the span links to.
     links: Vec<Vec<u8>>,
 }
 
@@ -71,7 +71,7 @@ fn attribute(resource: &Resource, key: &str) -> String {
 }
 
 impl Collector {
-    /// Starts one, and a cluster that sends it what `sampler` samples.
+    /// Starts a collector, and a cluster that exports to it with the given sampler.
     async fn with_cluster(nodes: &str, sampler: &str) -> (Collector, Cluster) {
         let collector = Collector::default();
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -90,7 +90,8 @@ impl Collector {
     }
 }
 
-/// A node's spans of this name right below `parent`, and at the same node if that is one's.
+/// Returns the node spans called `name` that are children of `parent`. If `parent` is a node's span, they must be from
+/// the same node.
 fn below<'a>(trace: &'a [Span], parent: &'a Span, name: &'a str) -> impl Iterator<Item = &'a Span> {
     trace.iter().filter(move |span| {
         let here = parent.service == "hansard-router" || span.instance == parent.instance;
@@ -98,7 +99,7 @@ fn below<'a>(trace: &'a [Span], parent: &'a Span, name: &'a str) -> impl Iterato
     })
 }
 
-/// Whether a trace leads from a span of the router's by a call and a commit at one node to its apply there.
+/// Returns whether a trace leads from the router's `root` span through `call` and `commit` to `apply` on one node.
 fn is_whole(trace: &[Span], root: &str) -> bool {
     let roots = trace.iter().filter(|span| span.service == "hansard-router" && span.name == root);
     let calls = roots.flat_map(|root| below(trace, root, "call"));
@@ -106,24 +107,24 @@ fn is_whole(trace: &[Span], root: &str) -> bool {
     commits.flat_map(|commit| below(trace, commit, "apply")).next().is_some()
 }
 
-// Promise faults-are-visible: A message's trace crosses router, leader and apply; a caller's own trace is linked to,
-// and decides nothing.
+// Promise faults-are-visible: A message's trace covers router, leader and apply. A caller's own trace is only linked,
+// and has no other influence.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_messages_trace_leads_from_the_router_over_the_leader_to_apply() {
+async fn message_trace_spans_router_leader_and_apply() {
     let (collector, cluster) = Collector::with_cluster("3", "always_on").await;
     for over in [Over::Grpc, Over::WebSocketJson] {
         let mut alice = Person::connect(&cluster, over, 0, "alice").await;
         let room = alice.create_room("traced", Visibility::Private).await.id;
         let sent = || collector.traces().values().filter(|trace| is_whole(trace, "propose")).count();
         let before = sent();
-        // Beside each other, so that several share an entry: each has a trace of its own all the same.
+        // Pipeline the sends so that several share a Raft entry. Each must still get its own trace.
         const MESSAGES: usize = 20;
         for n in 0..MESSAGES {
             use hansard_proto::v1::{Send, connect_request::Frame};
             let send = Send { request_id: request_id(), room: room.clone(), text: n.to_string(), ..Default::default() };
             alice.conn.send(Frame::Send(send)).await;
         }
-        eventually("every message has a whole trace", || sent() >= before + MESSAGES).await;
+        eventually("every message has a complete trace", || sent() >= before + MESSAGES).await;
         assert_eq!(sent(), before + MESSAGES, "and no more than one");
     }
 }
@@ -144,15 +145,15 @@ async fn a_callers_trace_is_linked_to_and_never_continued() {
     let callers = vec![0x33; 16];
     let linked = |trace: &[Span]| trace.iter().any(|span| span.parent.is_empty() && span.links == [callers.clone()]);
     let whole = || collector.traces().values().any(|trace| linked(trace) && is_whole(trace, "grpc"));
-    eventually("the call has a whole trace of its own, linked to the caller's", whole).await;
+    eventually("the call has a complete trace of its own, linked to the caller's", whole).await;
     assert!(!collector.traces().contains_key(&callers));
 }
 
 // Promise faults-are-visible.
-/// Neither is a reason not to start, and the log says what is wrong.
+/// Neither an unreachable collector nor an invalid URL prevents startup, and the log reports the problem.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_starts_whatever_is_wrong_with_its_collector() {
-    // Bound, so that it is nobody else's, and not listening.
+async fn cluster_starts_with_an_unreachable_or_invalid_collector() {
+    // Bound so that no other process takes the port, but not listening.
     let away = tokio::net::TcpSocket::new_v4().unwrap();
     away.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     for (endpoint, told) in [

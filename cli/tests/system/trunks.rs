@@ -1,4 +1,4 @@
-//! The bare sessions of load generators: on trunks, and the same on sockets of their own.
+//! The lightweight sessions of load generators, both on trunks and on individual sockets.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -28,7 +28,7 @@ use crate::harness::{
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
-/// Sessions at one router, whose events can be awaited session by session.
+/// A set of sessions at one router, whose events can be awaited per session.
 struct Crowd {
     sessions: Sessions,
     events: Events,
@@ -48,7 +48,7 @@ impl Crowd {
         Self::new(Sockets::new(ca, vec![]).connect(&router.ws).await.unwrap())
     }
 
-    /// Opens a session, and returns the id of its person.
+    /// Opens a session, and returns its user's id.
     async fn open(&mut self, number: u32, token: &str, cursors: &[(&str, u64)]) -> String {
         let cursors = cursors.iter().map(|&(room, after_seq)| Cursor { room: room.to_owned(), after_seq }).collect();
         self.sessions.open(number, Hello { token: token.to_owned(), cursors, ..Hello::default() }).unwrap();
@@ -58,7 +58,7 @@ impl Crowd {
         }
     }
 
-    /// Reads one batch.
+    /// Reads one batch of events into `unread`.
     async fn read(&mut self) -> Result<(), Status> {
         let mut batch = vec![];
         timeout(PATIENCE, self.events.next(&mut batch)).await.expect("an event")?;
@@ -72,7 +72,7 @@ impl Crowd {
         loop {
             match self.unread.get_mut(&number).and_then(VecDeque::pop_front) {
                 Some(event) => return event,
-                None => self.read().await.expect("the sessions stand"),
+                None => self.read().await.expect("the sessions are open"),
             }
         }
     }
@@ -84,7 +84,7 @@ impl Crowd {
         }
     }
 
-    /// The frames up to and with the first one that `is_last` takes.
+    /// Returns the frames up to and including the first that matches `is_last`.
     async fn frames_until(&mut self, number: u32, is_last: impl Fn(&Down) -> bool) -> Vec<Down> {
         let mut frames = vec![];
         while !frames.last().is_some_and(&is_last) {
@@ -93,13 +93,13 @@ impl Crowd {
         frames
     }
 
-    /// The frames that come before the answer to a ping.
+    /// Sends a ping, and returns the frames up to and including the pong.
     async fn round_trip(&mut self, number: u32) -> Vec<Down> {
         self.sessions.send(number, Up::Ping(Ping { nonce: 1 })).unwrap();
         self.frames_until(number, |frame| matches!(frame, Down::Pong(_))).await
     }
 
-    /// The texts of the events with these seqs, which must come in order, each once.
+    /// Returns the texts of the events with these seqs. Panics unless each arrives once, in order.
     async fn texts(&mut self, number: u32, seqs: impl IntoIterator<Item = u64>) -> Vec<String> {
         let mut texts = vec![];
         for seq in seqs {
@@ -113,7 +113,7 @@ impl Crowd {
         texts
     }
 
-    /// How a session ends.
+    /// Waits until a session closes, and returns its status.
     async fn end(&mut self, number: u32) -> Option<Status> {
         loop {
             if let Event::Closed(status) = self.next(number).await {
@@ -131,7 +131,7 @@ fn router() -> &'static Router {
     &cluster().ready.routers[0]
 }
 
-/// The token of somebody whom no other test knows.
+/// Issues a token for a new, unique user.
 fn newcomer() -> String {
     let ready = load_tests();
     let issuer = Issuer::load(&ready.issuer_key, &ready.issuer, &ready.audience).unwrap();
@@ -144,7 +144,7 @@ async fn client(token: &str) -> Client {
         .unwrap()
 }
 
-/// A newcomer's token and client, and a private room of theirs with one entry.
+/// Returns a new user's token and client, and the id of a new private room that the user owns.
 async fn owner_and_room() -> (String, Client, String) {
     let token = newcomer();
     let owner = client(&token).await;
@@ -184,7 +184,7 @@ async fn sessions_have_their_own_identity_and_rights() {
             assert_eq!(ack, event);
             assert!(!has_event(&crowd.round_trip(u32::MAX).await));
 
-            // A number serves again after its end, whoever has brought that about.
+            // A session number can be reused after either side has closed the session.
             crowd.sessions.close(0);
             assert_eq!(crowd.end(0).await, None);
             crowd.sessions.open(0, Hello { token: "forged".to_owned(), ..Hello::default() }).unwrap();
@@ -203,7 +203,7 @@ async fn sessions_have_their_own_identity_and_rights() {
 #[tokio::test]
 async fn a_paused_session_stops_no_other_and_misses_nothing() {
     const PAUSED: u32 = 1;
-    // More than the credit with which a session begins.
+    // More events than a session's initial credit.
     const LAST: u64 = 301;
     let (token, owner, room) = owner_and_room().await;
     let mut crowds = [Crowd::on_trunk(router(), None).await, Crowd::on_sockets(router(), None).await];
@@ -224,7 +224,7 @@ async fn a_paused_session_stops_no_other_and_misses_nothing() {
 }
 
 #[tokio::test]
-async fn revoking_a_person_ends_that_session_alone() {
+async fn revoking_a_user_ends_only_that_users_session() {
     let operator = client(&cluster().token("alice")).await;
     for mut crowd in [Crowd::on_trunk(router(), None).await, Crowd::on_sockets(router(), None).await] {
         let person = crowd.open(1, &newcomer(), &[]).await;
@@ -292,9 +292,9 @@ async fn a_trunk_needs_its_scope_and_a_cluster_for_load_tests() {
     assert_eq!(refusal(shared(), token).await, "NOT_FOR_LOAD_TESTS");
 }
 
-/// The SDK does not let it come to this, so the generated client speaks here.
+/// The SDK prevents this mistake, so the test uses the generated client.
 #[tokio::test]
-async fn a_number_in_use_ends_the_trunk() {
+async fn duplicate_session_number_ends_the_trunk() {
     let hello = ConnectRequest { frame: Some(Up::Hello(Hello { token: newcomer(), ..Hello::default() })) };
     let open = TrunkInput { session: 7, input: Some(Input::Open(hello.encode_to_vec().into())) };
     let twice = OpenTrunkRequest { inputs: vec![open; 2] };

@@ -1,4 +1,4 @@
-//! What operators are told: by a cluster that has no quorum, by logs, and by a node whose certificate has expired.
+//! Diagnostics for operators: the status without a quorum, logs, and reports of an expired certificate.
 
 use std::{
     path::Path,
@@ -11,22 +11,23 @@ use serde_json::Value;
 
 use crate::harness::{Cluster, eventually, get, hansard, metric};
 
-/// A command on this machine, without a router or a token.
+/// Runs a command on a data folder, without a router or token. Returns whether it succeeded, and stdout or stderr
+/// accordingly.
 fn local(args: &[&str], data: &Path) -> (bool, String) {
     let output = hansard().args(args).arg("--data").arg(data).output().unwrap();
     let said = if output.status.success() { output.stdout } else { output.stderr };
     (output.status.success(), String::from_utf8(said).unwrap())
 }
 
-// Promise status-is-true: Operators see how the cluster is while it has no quorum, and what a node says on its own
-// machine; what support gets has neither messages nor tokens.
+// Promise status-is-true: Operators can see the cluster's status without a quorum, and a node's status on its own
+// machine. The support bundle contains neither messages nor tokens.
 #[tokio::test]
-async fn a_cluster_without_a_quorum_still_says_how_it_is() {
+async fn status_and_debug_bundle_work_without_a_quorum() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1"]);
     let room = cluster.run("alice", 0, &["room", "create", "plans", "--output", "json"]);
     assert!(room.contains("\"id\""), "{room}");
     let [survivor, dead, other] = &cluster.ready.nodes[..] else { panic!("three nodes") };
-    eventually("the node says that all is well", || {
+    eventually("the node is healthy", || {
         let (answered, whole) = local(&["node", "status"], &survivor.data);
         answered && whole.contains("node node1") && whole.contains("\nready") && !whole.contains(" NO ")
     })
@@ -35,7 +36,7 @@ async fn a_cluster_without_a_quorum_still_says_how_it_is() {
     cluster.kill(dead.pid);
     cluster.kill(other.pid);
     let router = &cluster.ready.routers[0].metrics;
-    eventually("the router admits nobody", || !get(router, "/readyz").unwrap().contains("200 OK")).await;
+    eventually("the router is not ready", || !get(router, "/readyz").unwrap().contains("200 OK")).await;
     let status = cluster.run("alice", 0, &["cluster", "status", "--output", "json"]);
     let status: GetClusterStatusResponse = hansard_proto::json::decode(&status).unwrap();
     assert!(status.unconfirmed && status.nodes.iter().all(|node| node.address.is_empty()), "{status:?}");
@@ -69,10 +70,10 @@ async fn a_cluster_without_a_quorum_still_says_how_it_is() {
     assert!(!text.contains(&cluster.token("alice")) && !text.contains("plans"), "neither secrets nor texts");
 }
 
-// Promise faults-are-visible: Logs begin with the release and the settings without secrets, name shards, and have no
-// errors at a normal stop; the limit of open files is raised.
+// Promise faults-are-visible: Logs begin with the version and the settings without secrets, name shards, and have no
+// errors after a normal stop. The limit on open files is raised.
 #[test]
-fn logs_begin_with_release_and_settings_name_shards_and_have_no_errors_at_a_normal_stop() {
+fn logs_start_with_settings_and_have_no_errors_after_clean_stop() {
     let mut limited = Command::new("sh");
     limited.args(["-c", "ulimit -S -n 256 && exec \"$0\" \"$@\"", env!("CARGO_BIN_EXE_hansard")]);
     let mut cluster = Cluster::start_by(limited, &["--nodes", "3", "--routers", "1"]);
@@ -95,7 +96,7 @@ fn logs_begin_with_release_and_settings_name_shards_and_have_no_errors_at_a_norm
     }
 }
 
-/// A node that ends with the test.
+/// A node process that is killed on drop.
 struct Alone(Child);
 
 impl Drop for Alone {
@@ -105,7 +106,7 @@ impl Drop for Alone {
     }
 }
 
-/// Starts a further node of the cluster with these settings, and returns its metrics' URL.
+/// Starts an additional node with these flags, and returns it with its metrics URL.
 async fn start_alone(cluster: &Cluster, dir: &Path, args: &[&str]) -> (Alone, String) {
     let log = dir.join("log");
     let mut command = hansard();
@@ -126,7 +127,7 @@ async fn start_alone(cluster: &Cluster, dir: &Path, args: &[&str]) -> (Alone, St
 
 // Promise faults-are-visible: A node whose certificate has expired says so itself.
 #[tokio::test]
-async fn an_expired_certificate_and_a_wrong_seed_are_told_apart_by_the_node_that_has_them() {
+async fn node_distinguishes_expired_certificate_from_wrong_seed() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
     let dir = tempfile::tempdir().unwrap();
     let path = |name: &str| dir.path().join(name).to_str().unwrap().to_owned();
@@ -145,7 +146,7 @@ async fn an_expired_certificate_and_a_wrong_seed_are_told_apart_by_the_node_that
     let seeds = format!("--seeds={}", cluster.ready.nodes[0].rpc);
     let args = ["--bootstrap-expect", "0", "--tls-cert", &path("old.pem"), "--tls-key", &path("old.key"), &seeds];
     let (_node, url) = start_alone(&cluster, dir.path(), &args).await;
-    eventually("it says why nobody answers", || lacks(&url).contains("own certificate has expired")).await;
+    eventually("the node reports its certificate", || lacks(&url).contains("own certificate has expired")).await;
     let log = std::fs::read_to_string(path("log")).unwrap();
     assert!(log.contains("the certificate of this process has expired") && log.contains("old.pem"), "{log}");
     let page = get(&url, "/metrics").unwrap();
@@ -155,6 +156,6 @@ async fn an_expired_certificate_and_a_wrong_seed_are_told_apart_by_the_node_that
     let other = tempfile::tempdir().unwrap();
     let args = ["--bootstrap-expect", "0", "--seeds", "127.0.0.1:1"];
     let (_node, url) = start_alone(&cluster, other.path(), &args).await;
-    eventually("it names the seed", || lacks(&url).contains("127.0.0.1:1: Connection refused")).await;
+    eventually("the node names the seed", || lacks(&url).contains("127.0.0.1:1: Connection refused")).await;
     assert!(!std::fs::read_to_string(other.path().join("log")).unwrap().contains("has expired"));
 }
