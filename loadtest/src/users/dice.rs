@@ -1,6 +1,7 @@
-//! Chance that depends only on the seed and on what it is asked about, so that every process finds the same.
+//! Deterministic randomness. A value depends only on the seed and on what is being decided, so all processes agree on
+//! it.
 
-/// What is drawn. Each has numbers of its own, so that no two choices are correlated.
+/// The kind of random decision. Each kind has its own stream of numbers, so that decisions are not correlated.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Draw {
     Office,
@@ -25,11 +26,11 @@ pub(super) enum Draw {
     Inbox,
 }
 
-/// SplitMix64.
+/// A SplitMix64 generator.
 #[derive(Clone, Debug)]
 pub(super) struct Dice(u64);
 
-/// Scatters the bits of a number.
+/// The SplitMix64 finaliser, which scrambles a number's bits.
 pub(super) fn mix(mut z: u64) -> u64 {
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
@@ -37,7 +38,7 @@ pub(super) fn mix(mut z: u64) -> u64 {
 }
 
 impl Dice {
-    /// The dice for one choice about a `subject`, mostly a person, on one `occasion`, mostly a time.
+    /// Creates the generator for one decision about a `subject` (usually a user) on one `occasion` (usually a time).
     pub(super) fn new(seed: u64, draw: Draw, subject: u32, occasion: u64) -> Self {
         Self(mix(mix(mix(seed) ^ ((draw as u64 + 1) << 32 | u64::from(subject))) ^ occasion))
     }
@@ -47,12 +48,12 @@ impl Dice {
         mix(self.0)
     }
 
-    /// A number below `end`; 0 if that is 0.
+    /// Returns a number below `end`, or 0 if `end` is 0.
     pub(super) fn below(&mut self, end: u64) -> u64 {
         ((u128::from(self.bits()) * u128::from(end)) >> 64) as u64
     }
 
-    /// A number from 0 up to, but without, 1.
+    /// Returns a number in `0.0..1.0`.
     pub(super) fn unit(&mut self) -> f64 {
         (self.bits() >> 11) as f64 / (1_u64 << 53) as f64
     }
@@ -61,12 +62,12 @@ impl Dice {
         self.unit() < probability
     }
 
-    /// The time until the next event of a Poisson process, at least 1.
+    /// Returns the time until the next event of a Poisson process, which is at least 1.
     pub(super) fn exponential(&mut self, mean: f64) -> u64 {
         ((-(1.0 - self.unit()).ln() * mean) as u64).max(1)
     }
 
-    /// The index of one of the weights, in proportion to it; `None` if all are 0.
+    /// Picks an index with a probability proportional to its weight. Returns `None` if all weights are 0.
     pub(super) fn weighted(&mut self, weights: impl Iterator<Item = f64> + Clone) -> Option<usize> {
         let mut rest = self.unit() * weights.clone().sum::<f64>();
         let mut chosen = None;

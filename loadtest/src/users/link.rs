@@ -1,8 +1,8 @@
 //! The connection between the controller and a worker.
 //!
-//! Each side sends a greeting with 32 random bytes. From those and the shared secret both derive a key for each
-//! direction. Then come frames: a length, and JSON that is sealed with AES-256-GCM and numbered by its nonce. Only who
-//! has the secret can make or read one, which matters because a job holds the issuer's key.
+//! Each side sends a greeting with 32 random bytes. From these and the shared secret, both derive one key per
+//! direction. Each subsequent frame is a length followed by JSON, encrypted with AES-256-GCM and a counter as its
+//! nonce. Creating or reading a frame requires the secret, which matters because a job contains the token issuer's key.
 
 use std::time::Duration;
 
@@ -20,18 +20,18 @@ use tokio::{
     },
 };
 
-/// Begins a greeting.
+/// The prefix of a greeting.
 const MAGIC: &[u8] = b"hansard-load/1\n";
-/// Bytes of a frame: ten times a full list of rooms or receipts.
+/// The maximum frame size, which is ten times a full list of rooms or receipts.
 const FRAME_BYTES: usize = 8 << 20;
-/// Bytes of the first frame, which proves that the other side has the secret.
+/// The maximum size of the first frame, which proves that the peer has the secret.
 const PROOF_BYTES: usize = 256;
-/// How long the greetings and proofs may take.
+/// The timeout for exchanging greetings and proofs.
 const HANDSHAKE: Duration = Duration::from_secs(30);
-/// Bytes of the shortest secret. Whoever overhears a handshake can try guesses without limit.
+/// The minimum length of the secret. An eavesdropper on a handshake can try unlimited guesses offline.
 const SECRET_BYTES: usize = 16;
 
-/// What the controller and its workers share.
+/// The secret that the controller and its workers share.
 #[derive(Clone)]
 pub(super) struct Secret(pub(super) String);
 
@@ -70,7 +70,7 @@ pub(super) enum Side {
     Worker,
 }
 
-/// The key of one direction, and how many frames it has sealed.
+/// The key for one direction, and the number of frames that have used it.
 struct Cipher {
     key: LessSafeKey,
     frames: u64,
@@ -96,7 +96,7 @@ pub(super) struct Sender(OwnedWriteHalf, Cipher);
 
 pub(super) struct Receiver(OwnedReadHalf, Cipher);
 
-/// Greets the other side, and makes sure that it has the secret and the same version.
+/// Performs the handshake, and verifies that the peer has the secret and runs the same version.
 pub(super) async fn establish(stream: TcpStream, secret: &Secret, side: Side) -> Result<(Sender, Receiver)> {
     let handshake = async {
         stream.set_nodelay(true)?;
@@ -134,7 +134,7 @@ impl Sender {
 }
 
 impl Receiver {
-    /// The next message. If the future is dropped, the link is of no more use.
+    /// Receives the next message. Not cancel-safe: dropping the future leaves the link unusable.
     pub(super) async fn receive<T: DeserializeOwned>(&mut self) -> Result<T> {
         self.receive_at_most(FRAME_BYTES).await
     }
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn carries_bounded_frames_between_those_who_share_the_secret() {
+    async fn link_requires_shared_secret_and_limits_frame_size() {
         let [(mut sender, _), (_, mut receiver)] = pair(["same", "same"]).await.map(Result::unwrap);
         sender.send(&[1, 2]).await.unwrap();
         assert_eq!(receiver.receive::<Vec<u8>>().await.unwrap(), [1, 2]);

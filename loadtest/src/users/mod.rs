@@ -1,8 +1,9 @@
-//! `hansard load users`: simulated people, by a scenario.
+//! `hansard load users`: simulates users according to a scenario.
 //!
-//! A [`scenario`] and a seed give a [`plan`], from which every process computes what it needs to know of any person.
-//! The [`controller`] makes the rooms and leads the [`worker`] processes through the steps of the [`protocol`], over a
-//! [`link`] each. Workers hold the sessions. Both use the [`checker`], and [`crate::results`] keeps the figures.
+//! A [`scenario`] and a seed determine a [`plan`], from which every process can compute the properties of any user. The
+//! [`controller`] creates the rooms and drives the [`worker`] processes through the steps of the [`protocol`], over one
+//! [`link`] each. Workers hold the sessions. Both sides use the [`checker`], and [`crate::results`] collects the
+//! figures.
 
 mod args;
 mod capacity;
@@ -24,7 +25,7 @@ pub(crate) use args::{ScenarioArgs, UsersArgs, WorkerArgs};
 pub(crate) use controller::run;
 pub(crate) use worker::run as work;
 
-/// Prints a ready scenario, or the list of them.
+/// Prints a built-in scenario, or lists all of them.
 pub(crate) fn print_scenario(args: &ScenarioArgs) -> Result<()> {
     let mut out = std::io::stdout().lock();
     match &args.name {

@@ -1,7 +1,7 @@
-//! What the controller and a worker say to each other. Times are those of the controller's [`super::clock::Clock`].
+//! The messages between the controller and a worker. All times use the controller's [`super::clock::Clock`].
 //!
-//! A worker asks for the time, says that it is ready, and gets its job. Then it takes one step after the other, each
-//! when all workers have done the one before, and reports its figures every second.
+//! A worker queries the time, reports that it is ready, and receives its job. It then runs the steps in order, each
+//! after all workers have finished the previous one, and reports its figures every second.
 
 use std::time::Duration;
 
@@ -16,19 +16,19 @@ use super::{
 };
 use crate::results::Interval;
 
-/// Rooms or receipts in one message.
+/// The maximum number of rooms or receipts in one message.
 pub(super) const LIST_ITEMS: usize = 8_192;
-/// The name that sessions give for their client.
+/// The client name that sessions report.
 pub(super) const AGENT: &str = concat!("hansard-load/", env!("CARGO_PKG_VERSION"));
-/// How long tokens are good. In a longer run people come back with a new one, as real ones do.
+/// The lifetime of tokens. In a longer run, users reconnect with a new token, as real users do.
 pub(super) const TOKEN_LIFE: Duration = Duration::from_secs(12 * 3_600);
 
-/// From the controller.
+/// A command from the controller to a worker.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Order {
     Time(u64),
     Job(Box<Job>),
-    /// News of the rooms from the number `first` on.
+    /// Updates the states of the rooms, starting at room number `first`.
     Rooms {
         first: u32,
         states: Vec<RoomState>,
@@ -40,19 +40,21 @@ pub(super) enum Order {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum Step {
-    /// Everybody signs in and joins their rooms. Nobody follows yet, as every follower would get every join.
+    /// All users sign in and join their rooms. They do not follow yet, because every follower would receive every join.
     Join,
-    /// Those who are there when the run begins follow their rooms from the heads.
+    /// The users who are online when the run begins follow their rooms from the current heads.
     Follow,
-    /// The scenario plays from this time on. It is done when it has ended, and every request has its answer.
+    /// Plays the scenario from this start time. The step is done when the scenario has ended and every request has a
+    /// response.
     Run(u64),
-    /// Those who are there read up to the last message that was acked.
+    /// The users who are online read up to the last acked message.
     CatchUp,
-    /// Everybody comes back and reads up to the rooms' ends, and what they got is compared with what is stored.
+    /// All users reconnect and read their rooms to the end. Their received events are then compared with the stored
+    /// ones.
     Check,
 }
 
-/// From a worker.
+/// A message from a worker to the controller.
 #[derive(Serialize, Deserialize)]
 pub(super) enum Report {
     WhatTime,
@@ -63,16 +65,16 @@ pub(super) enum Report {
     Progress(u64),
     /// The step is done.
     Done(Tally),
-    /// The worker can't go on.
+    /// The worker cannot continue.
     Failed(String),
 }
 
-/// What a worker has counted that is no operation.
+/// A worker's counters that are not timed operations.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Tally {
-    /// Tries to read a private room of others that were refused.
+    /// The number of refused attempts by non-members to read a private room.
     pub(super) refused_probes: u64,
-    /// Requests that were given up at the end of the run.
+    /// The number of requests that were abandoned at the end of the run.
     pub(super) unanswered: u64,
 }
 
@@ -80,19 +82,19 @@ pub(super) struct Tally {
 pub(super) struct Job {
     pub(super) source: Source,
     pub(super) seed: u64,
-    /// Tells the requests of this run from those of all others.
+    /// A random number that distinguishes this run's request ids from those of other runs.
     pub(super) run: u64,
     /// Intervals end at whole seconds from this time.
     pub(super) epoch: u64,
-    /// Which of how many workers this is.
+    /// This worker's index, out of `workers`.
     pub(super) worker: u32,
     pub(super) workers: u32,
     pub(super) access: Access,
-    /// For each office, the indexes of its routers.
+    /// The indices of each office's routers.
     pub(super) office_routers: Vec<Vec<u16>>,
 }
 
-/// How to get into the cluster.
+/// The addresses and credentials for the cluster.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Access {
     pub(super) routers: Vec<Router>,
@@ -107,10 +109,10 @@ pub(super) struct Access {
 pub(super) struct Router {
     pub(super) name: String,
     pub(super) site: String,
-    /// `None` if it is not known.
+    /// `None` if unknown.
     pub(super) in_dmz: Option<bool>,
     pub(super) grpc: String,
-    /// Empty if it is not known.
+    /// Empty if unknown.
     pub(super) ws: String,
 }
 
@@ -119,7 +121,7 @@ impl Access {
         Ok(Issuer::from_pem(&self.issuer_pem, &self.issuer, &self.audience)?)
     }
 
-    /// For a full client of the SDK, at these routers.
+    /// Returns the configuration for a full SDK client that uses these routers.
     pub(super) fn config(&self, routers: impl Iterator<Item = usize>, token: String, patience: Duration) -> Config {
         Config {
             agent: AGENT.to_owned(),

@@ -1,4 +1,5 @@
-//! The texts of simulated people. A text says whose it is, and the rest of it follows from that and the seed.
+//! Generates the messages of simulated users. A text starts with a stamp that identifies it, and the rest is derived
+//! from the stamp and the seed.
 
 use std::fmt::Write;
 
@@ -7,20 +8,20 @@ use super::{
     plan::Plan,
 };
 
-/// Bytes of the stamp with which a text begins.
+/// The length of the stamp in bytes.
 const STAMP: usize = 26;
-/// Bytes of the shortest text: the stamp and a word.
+/// The minimum length of a text in bytes: the stamp and one word.
 pub(super) const SHORTEST: u32 = 40;
-/// How many different words people know.
+/// The number of distinct words.
 const VOCABULARY: f64 = 50_000.0;
 
-/// Which message a text is.
+/// Identifies a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Stamp {
     pub(super) person: u32,
-    /// Its number among the person's requests.
+    /// The message's number among the user's requests.
     pub(super) number: u32,
-    /// When it should have been sent, in microseconds since the run began.
+    /// The scheduled send time, in microseconds since the run began.
     pub(super) intended: u64,
 }
 
@@ -47,7 +48,7 @@ impl Stamp {
     }
 }
 
-/// Adds a word. As in a real language, a few are very common and most are rare.
+/// Appends a random word. As in natural language, a few words are very common and most are rare.
 pub(super) fn push_word(text: &mut String, dice: &mut Dice) {
     let mut letters = Dice::new(0, Draw::Vocabulary, VOCABULARY.powf(dice.unit()) as u32, 0);
     for _ in 0..3 + letters.below(7) {

@@ -1,5 +1,5 @@
-//! Hosts own the rooms: they create them, invite whoever can't join, and read them back. They are new people in every
-//! run, and as many as keep each within the product's daily quotas.
+//! Hosts are the users who own the rooms. They create the rooms, invite the members who cannot join by themselves, and
+//! read the rooms back. Each run uses new hosts, and enough of them to stay within the daily quotas.
 
 use std::ops::Range;
 
@@ -21,21 +21,21 @@ use crate::{
     },
 };
 
-/// Rooms and invitations of one host. The quotas are 1,000 and 10,000.
+/// The maximum numbers of rooms and invitations per host. The product's quotas are 1,000 and 10,000.
 const ROOMS: usize = 900;
 const INVITATIONS: usize = 9_000;
-/// Calls of one host at a time, as many as a session may have; and hosts at work at a time.
+/// The number of concurrent calls per host, which is a session's limit, and the number of concurrent hosts.
 const CALLS: usize = 64;
 const HOSTS_AT_ONCE: usize = 8;
-/// Events on a page that is read back.
+/// The page size for reading rooms back.
 const PAGE: i32 = 1_000;
 
 pub(super) struct Hosts<'a> {
     plan: &'a Plan,
     monitor: &'a Monitor,
-    /// Each with the numbers of its rooms.
+    /// Each host's client, with the numbers of its rooms.
     hosts: Vec<(Client, Range<u32>)>,
-    /// By their numbers.
+    /// Indexed by room number.
     pub(super) rooms: Vec<RoomState>,
 }
 
@@ -43,7 +43,7 @@ fn invited(plan: &Plan, room: u32) -> impl Iterator<Item = u32> {
     plan.rooms.members(room).filter(move |person| plan.is_invited(*person, room))
 }
 
-/// The rooms of each host.
+/// Assigns rooms to hosts within the quotas. Returns each host's range of room numbers.
 pub(super) fn share_out(plan: &Plan) -> Result<Vec<Range<u32>>> {
     let (mut shares, mut invitations) = (Vec::<Range<u32>>::new(), 0);
     for room in 0..plan.rooms.count() {
@@ -67,7 +67,7 @@ pub(super) fn share_out(plan: &Plan) -> Result<Vec<Range<u32>>> {
 }
 
 impl<'a> Hosts<'a> {
-    /// Signs the hosts in, and has them create their rooms and invite.
+    /// Signs the hosts in, creates their rooms and sends the invitations.
     pub(super) async fn prepare(
         plan: &'a Plan,
         shares: Vec<Range<u32>>,
@@ -80,7 +80,7 @@ impl<'a> Hosts<'a> {
         let (issuer, mut hosts) = (access.issuer()?, Vec::new());
         let token_life = TOKEN_LIFE + plan.scenario.duration.duration();
         let has_book = outsiders::settle_rule_book(plan, access).await.context("cannot read or activate the policy")?;
-        // Under a rule book only operators can invite somebody who has never signed in, or give them a zone.
+        // With an active policy, only operators can invite a user who has never signed in, or set that user's zone.
         let sign = if has_book { Issuer::operator_token } else { Issuer::token };
         for (index, share) in shares.into_iter().enumerate() {
             let token = sign(&issuer, &format!("load-host-{run:016x}-{index}"), "Load host", token_life);
@@ -108,7 +108,7 @@ impl<'a> Hosts<'a> {
         Ok(this)
     }
 
-    /// Notes where each room stands now.
+    /// Fetches each room's current head seq.
     pub(super) async fn read_heads(&mut self) -> Result<()> {
         self.monitor.begin_task("rooms read", self.rooms.len() as u64);
         let read = async |host: &Client, room: u32| {
@@ -119,7 +119,7 @@ impl<'a> Hosts<'a> {
         Ok(())
     }
 
-    /// Reads all that has been stored since the heads were noted, and compares it with each room's receipts.
+    /// Reads all events stored since [`Self::read_heads`], and compares them with each room's receipts.
     pub(super) async fn read_back(&self, receipts: &[Vec<Receipt>]) -> Result<Vec<(RoomState, Findings)>> {
         self.monitor.begin_task("rooms verified", self.rooms.len() as u64);
         let read = async |host: &Client, number: u32| {
@@ -137,7 +137,7 @@ impl<'a> Hosts<'a> {
         self.for_each_room(read).await.context("cannot read the rooms back")
     }
 
-    /// The results are in the order of the rooms.
+    /// Runs `work` for every room with its host's client. Returns the results in room order.
     async fn for_each_room<T>(&self, work: impl AsyncFn(&Client, u32) -> Result<T>) -> Result<Vec<T>> {
         let (work, monitor) = (&work, self.monitor);
         let of_hosts = stream::iter(&self.hosts).map(|(host, rooms)| {

@@ -1,4 +1,4 @@
-//! `hansard load users`: finds or starts the cluster and the workers, runs the scenario, and gives the results.
+//! `hansard load users`: finds or starts the cluster and the workers, runs the scenario, and outputs the results.
 
 mod cluster;
 mod hooks;
@@ -29,12 +29,12 @@ use crate::{
     results::{About, Monitor, Results, Setup},
 };
 
-/// Above so many people the scenario is `million-users` unless one is named: an office's day asks far more of each.
+/// Above this many users, the default scenario is `million-users`, because `office-day` costs far more per user.
 const OFFICE_PEOPLE: u32 = 50_000;
-/// A clock that is known less well than this, in microseconds, is warned of.
+/// A worker whose clock uncertainty exceeds this many microseconds causes a warning.
 const CLOCK_UNCERTAINTY: u64 = 5_000;
 
-/// What a run is about, once it is known that it may take place.
+/// The context of a run whose scenario and arguments are valid.
 struct Run<'a> {
     plan: &'a Plan,
     clock: Clock,
@@ -44,11 +44,11 @@ struct Run<'a> {
     shares: Vec<Range<u32>>,
 }
 
-/// Ctrl-C, and the request to end.
+/// The SIGINT and SIGTERM handlers.
 struct Interrupts([Signal; 2]);
 
 impl Interrupts {
-    /// Does some work, unless one comes first.
+    /// Awaits `work`, or fails if a signal arrives first.
     async fn guard<T>(&mut self, work: impl Future<Output = Result<T>>) -> Result<T> {
         let [interrupt, terminate] = &mut self.0;
         tokio::select! {
@@ -59,7 +59,7 @@ impl Interrupts {
     }
 }
 
-/// Runs the test; returns whether it passed. A run that breaks off is an error, after the results so far were given.
+/// Runs the test, and returns whether it passed. An aborted run outputs its partial results and then returns an error.
 pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
     let usual = if args.count.is_some_and(|count| count > OFFICE_PEOPLE) { "million-users" } else { "office-day" };
     let source = Source {
@@ -70,7 +70,7 @@ pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
     };
     let plan = Plan::new(source.read()?, args.seed);
     let shares = hosts::share_out(&plan)?;
-    // Better to learn now than after an hour that it can't be written.
+    // Check the report path now, rather than fail after an hour-long run.
     if let Some(path) = &args.report {
         let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
         let can_be_made = folder.is_none_or(|folder| folder.is_dir()) && !path.is_dir();

@@ -1,4 +1,4 @@
-//! What people from outside need of a cluster: a rule book, and routers that keep them in the DMZ.
+//! Prepares a cluster for external users, who need an active policy and routers that confine them to the DMZ.
 
 use anyhow::{Context, Result};
 use hansard_client::{Client, ClientError};
@@ -8,10 +8,10 @@ use crate::users::{
     protocol::{Access, TOKEN_LIFE},
 };
 
-/// Zones need a rule book. This one asks for no approvals, which nobody would be there to give.
+/// Zones require a policy. This one requires no contact approvals, because the test has no approver.
 const RULE_BOOK: &str = "outside_talks_to = [\"everybody\"]\n";
 
-/// Puts a rule book up if the scenario needs one and the cluster has none. Returns whether one is in force.
+/// Activates a policy if the scenario needs one and the cluster has none. Returns whether a policy is active.
 pub(super) async fn settle_rule_book(plan: &Plan, access: &Access) -> Result<bool> {
     let patience = plan.scenario.pace.patience.duration();
     let connect = async |token| Client::connect(access.config(0..access.routers.len(), token, patience)).await;
@@ -25,9 +25,10 @@ pub(super) async fn settle_rule_book(plan: &Plan, access: &Access) -> Result<boo
     Ok(true)
 }
 
-/// Has somebody from outside try each router that is known to stand inside. Returns the name of one that lets them in.
+/// Tries to sign an external user in at each router known to be internal. Returns the name of a router that admits the
+/// user.
 pub(super) async fn find_open_router(plan: &Plan, access: &Access) -> Result<Option<String>> {
-    // Only those who were invited somewhere have got their zone.
+    // Only users who were invited to a room have had their zone set.
     let has_zone = |person: &u32| plan.is_outsider(*person) && plan.rooms.of(*person).next().is_some();
     let Some(person) = (0..plan.scenario.people()).find(has_zone) else { return Ok(None) };
     let token = access.issuer()?.token(&plan.account(person), "", TOKEN_LIFE);

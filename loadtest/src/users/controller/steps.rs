@@ -1,4 +1,4 @@
-//! Leads the workers through the steps of a run, while their reports go to the monitor.
+//! Drives the workers through the steps of a run, and forwards their reports to the monitor.
 
 use std::{cell::RefCell, time::Duration};
 
@@ -16,12 +16,12 @@ use crate::{
     },
 };
 
-/// Before the scenario begins, workers get so many microseconds to hear of it, and one more for every so many people
-/// whose timers they have to set.
+/// The scenario starts after this many microseconds, so that workers receive the command in time. One more microsecond
+/// is added for every `PEOPLE_PER_US` users, whose timers the workers must set.
 const HEAD_START_US: u64 = 50_000;
 const PEOPLE_PER_US: u32 = 3;
 
-/// What senders were told, by room.
+/// The senders' receipts, indexed by room.
 type Receipts = RefCell<Vec<Vec<Receipt>>>;
 
 pub(super) async fn lead(run: &Run<'_>, job: &Job, team: &mut Team, monitor: &Monitor) -> Result<()> {
@@ -35,7 +35,7 @@ pub(super) async fn lead(run: &Run<'_>, job: &Job, team: &mut Team, monitor: &Mo
     }
 }
 
-/// Ends only when a worker is lost.
+/// Handles the workers' reports. Returns only if a worker fails or is lost.
 async fn listen(
     mut reports: mpsc::Receiver<(String, Result<Report>)>,
     monitor: &Monitor,
@@ -81,7 +81,8 @@ impl Steps<'_> {
             monitor.fail(format!("{router} is not in the DMZ, but admitted an external user"));
         }
 
-        // Workers report whole seconds, and each counts for one phase. All later phases begin with one by themselves.
+        // Wait for the next full second, because each one-second report counts towards a single phase. Later phases are
+        // aligned already.
         let into_second = clock.now().saturating_sub(job.epoch) % SECOND;
         sleep(Duration::from_micros(SECOND - into_second)).await;
         monitor.phase(join, false);
@@ -102,7 +103,7 @@ impl Steps<'_> {
         if unanswered > 0 {
             monitor.fail(format!("{unanswered} requests received no response"));
         }
-        // The last deliveries may be the slowest, so they belong to the phase that counts.
+        // Catch up before the measured phase ends, because the last deliveries may be the slowest.
         let (receipts, mut acked) = (receipts.take(), hosts.rooms.clone());
         for (room, receipts) in acked.iter_mut().zip(&receipts) {
             room.head = receipts.iter().filter_map(|receipt| receipt.seq).map(u64::from).fold(room.head, u64::max);
@@ -126,7 +127,7 @@ impl Steps<'_> {
         Ok(())
     }
 
-    /// Returns when every worker has done it, with what they have counted so far.
+    /// Runs a step on all workers and waits for them to finish. Returns the sum of their tallies so far.
     async fn take(&mut self, step: Step) -> Result<Tally> {
         let label = match step {
             Step::Join => Some("users joined"),

@@ -1,4 +1,4 @@
-//! The workers, as the controller sees them: it starts or awaits them, gives orders, and hears their reports.
+//! The controller's view of the workers. It starts or awaits them, sends them commands, and receives their reports.
 
 use std::{
     net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
@@ -23,13 +23,13 @@ use crate::users::{
     protocol::{Job, LIST_ITEMS, Order, Report},
 };
 
-/// How long all workers may take to come.
+/// The timeout for all workers to connect.
 const GATHERING: Duration = Duration::from_secs(600);
-/// Connections that have yet to prove that they are workers.
+/// The maximum number of connections that have not completed the handshake yet.
 const HANDSHAKES: usize = 64;
-/// A worker reports every second; one that is silent for this long is lost.
+/// A worker reports every second, and counts as lost if it is silent for this long.
 const SILENCE: Duration = Duration::from_secs(120);
-/// How long workers get to end by themselves.
+/// How long workers get to exit gracefully.
 const EXIT: Duration = Duration::from_secs(10);
 
 pub(super) struct Member {
@@ -39,16 +39,17 @@ pub(super) struct Member {
     receiver: Option<Receiver>,
 }
 
-/// Dropping it ends the workers: those on this machine are killed, and the others lose their connection.
+/// The connected workers. Dropping this kills the local workers and disconnects the remote ones.
 pub(super) struct Team {
     pub(super) members: Vec<Member>,
-    /// Each waits for a process on this machine.
+    /// One task per local worker, which waits for its process to exit.
     processes: JoinSet<std::io::Result<std::process::Output>>,
     listeners: JoinSet<()>,
 }
 
 impl Team {
-    /// Starts so many workers, whose sockets come from `sources`, and waits for them and for the remote ones.
+    /// Starts `local` workers whose sockets use the addresses in `sources`. Waits for them and for the remote workers
+    /// to connect.
     pub(super) async fn gather(args: &UsersArgs, local: u32, sources: &[IpAddr], clock: Clock) -> Result<Self> {
         let secret = args.secret.clone().map_or_else(Secret::random, Ok)?;
         let address = args.listen.unwrap_or((Ipv4Addr::LOCALHOST, 0).into());
@@ -107,7 +108,7 @@ impl Team {
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::piped())
-            // Ctrl-C is for the controller alone.
+            // A separate process group, so that Ctrl-C reaches only the controller.
             .process_group(0)
             .kill_on_drop(true)
             .spawn()
@@ -116,7 +117,7 @@ impl Team {
         Ok(())
     }
 
-    /// Gives each worker its share of the job. Their reports come out of the channel, with their names.
+    /// Sends each worker its part of the job. Returns a channel of their reports, each with the worker's name.
     pub(super) async fn employ(&mut self, job: &Job) -> Result<mpsc::Receiver<(String, Result<Report>)>> {
         let (forward, reports) = mpsc::channel(self.members.len());
         for (worker, member) in (0..).zip(&mut self.members) {
@@ -151,7 +152,7 @@ impl Team {
         Ok(())
     }
 
-    /// Lets the workers go. Whatever goes wrong now, dropping the team ends them.
+    /// Asks the workers to exit. Errors are ignored, because dropping `self` stops the workers anyway.
     pub(super) async fn dismiss(mut self) {
         let leave = async {
             for member in &mut self.members {
@@ -169,7 +170,7 @@ impl Member {
     }
 }
 
-/// Tells a worker the time until it is ready.
+/// Performs the handshake, and answers the worker's clock queries until it is ready.
 async fn greet(stream: TcpStream, secret: &Secret, clock: Clock) -> Result<(Offset, Sender, Receiver)> {
     let (mut sender, mut receiver) = link::establish(stream, secret, Side::Controller).await?;
     loop {

@@ -1,4 +1,4 @@
-//! What follows from a scenario and a seed: every person's office, habit, carrier, rooms and hours.
+//! Derives each user's office, habit, transport, rooms and working hours from a scenario and a seed.
 
 mod rooms;
 mod schedule;
@@ -15,7 +15,7 @@ use super::{
     scenario::{Habit, RoomGroup, Scenario, Zone},
 };
 
-/// The same in the controller and in every worker. People are numbered from 0.
+/// The plan of a run, identical in the controller and in every worker. Users are numbered from 0.
 #[derive(Debug)]
 pub(crate) struct Plan {
     pub(crate) scenario: Scenario,
@@ -25,7 +25,7 @@ pub(crate) struct Plan {
     activity: Curve,
 }
 
-/// A person's subject in tokens. It is the same in every run, so that a cluster that is used again knows them.
+/// Returns a user's token subject. It is the same in every run, so that a reused cluster recognises the user.
 pub(crate) fn subject(person: u32) -> String {
     format!("load-{person}")
 }
@@ -45,13 +45,13 @@ impl Plan {
         Dice::new(self.seed, draw, subject, occasion)
     }
 
-    /// The people of one of so many workers.
+    /// Returns the range of users that worker number `worker` of `workers` simulates.
     pub(crate) fn people_of(&self, worker: u32, workers: u32) -> Range<u32> {
         let border = |worker| (u64::from(self.scenario.people()) * u64::from(worker) / u64::from(workers)) as u32;
         border(worker)..border(worker + 1)
     }
 
-    /// How many of these people have a WebSocket of their own. They are spread evenly, over workers and rooms alike.
+    /// Returns how many of these users have their own WebSocket. Such users are spread evenly over workers and rooms.
     pub(crate) fn sockets_among(&self, people: Range<u32>) -> u32 {
         let (sockets, all) = (u64::from(self.scenario.sockets()), u64::from(self.scenario.people()));
         (u64::from(people.end) * sockets / all - u64::from(people.start) * sockets / all) as u32
@@ -61,7 +61,7 @@ impl Plan {
         self.sockets_among(person..person + 1) == 1
     }
 
-    /// The index of a person's office in the scenario.
+    /// Returns the index of a user's office in the scenario.
     pub(crate) fn office(&self, person: u32) -> usize {
         let shares = self.scenario.offices.iter().map(|office| office.share.0);
         self.dice(Draw::Office, person, 0).weighted(shares).unwrap_or(0)
@@ -75,7 +75,8 @@ impl Plan {
         self.scenario.offices[self.office(person)].zone == Zone::Outside
     }
 
-    /// An account keeps its zone, so people from outside have other accounts than the staff of another run.
+    /// Returns the subject of a user's account. An account keeps its zone across runs, so external users get separate
+    /// accounts.
     pub(crate) fn account(&self, person: u32) -> String {
         subject(person) + if self.is_outsider(person) { "-outside" } else { "" }
     }
@@ -89,19 +90,19 @@ impl Plan {
         &self.scenario.rooms[self.rooms.group(room)]
     }
 
-    /// Whether the room's owner has to invite this member, who otherwise joins.
+    /// Returns whether the room's owner must invite this member. Other members join by themselves.
     pub(crate) fn is_invited(&self, person: u32, room: u32) -> bool {
         self.group(room).private || self.is_guest(person)
     }
 
-    /// Whether a storm, by its index in the scenario, takes a person's session.
+    /// Returns whether the scenario's storm number `storm` disconnects this user.
     pub(crate) fn is_hit(&self, person: u32, storm: usize) -> bool {
         let (office, hit) = (&self.scenario.offices[self.office(person)], &self.scenario.storms[storm]);
         hit.office.as_ref().is_none_or(|name| *name == office.name)
             && self.dice(Draw::Storm, person, storm as u64).chance(hit.share.0)
     }
 
-    /// Who speaks when it is a room's turn; `None` if hardly any of its members is there.
+    /// Picks a present member to send a room's scheduled message. Returns `None` if 16 random picks are all absent.
     pub(crate) fn speaker(&self, room: u32, time: u64) -> Option<u32> {
         let (mut dice, size) = (self.dice(Draw::Speaker, room, time), self.rooms.size(room));
         let mut candidates = (0..16).map(|_| self.rooms.member(room, dice.below(size.into()) as u32));

@@ -1,6 +1,7 @@
-//! Who is in which room. Both directions are computed, so no process holds a list of members.
+//! Computes a user's rooms and a room's members, so that no process has to store member lists.
 //!
-//! A layer shuffles all people by a bijection and cuts the row into rooms, so that each is in at most one of them.
+//! A layer permutes all users and splits the resulting sequence into rooms, so each user is in at most one room per
+//! layer.
 
 use std::ops::Range;
 
@@ -9,7 +10,7 @@ use crate::users::{
     scenario::{RoomGroup, Scenario},
 };
 
-/// People in a room: the product's 100,000 without the room's owner.
+/// The maximum number of simulated members per room: the product's limit of 100,000, minus the owner.
 pub(crate) const ROOM_MEMBERS: u32 = 99_999;
 
 /// All rooms of a run, numbered from 0.
@@ -21,12 +22,12 @@ pub(crate) struct Rooms {
 
 #[derive(Debug)]
 struct Layer {
-    /// Its index in the scenario's `rooms`.
+    /// The layer's index in the scenario's `rooms`.
     group: usize,
     first_room: u32,
-    /// Where each of its rooms ends in the row.
+    /// The end position of each of the layer's rooms in the permuted sequence.
     ends: Vec<u32>,
-    /// A person stands at `(person * factor + shift) mod people`.
+    /// A user's position is `(person * factor + shift) mod people`.
     factor: u64,
     inverse: u64,
     shift: u64,
@@ -56,7 +57,7 @@ impl Rooms {
         self.layers.last().map_or(0, |layer| layer.first_room + layer.ends.len() as u32)
     }
 
-    /// The rooms that a person is in, in ascending order.
+    /// Returns a user's rooms in ascending order.
     pub(crate) fn of(&self, person: u32) -> impl Iterator<Item = u32> {
         self.layers.iter().filter_map(move |layer| {
             let position = ((u64::from(person) * layer.factor + layer.shift) % self.people) as u32;
@@ -65,7 +66,7 @@ impl Rooms {
         })
     }
 
-    /// The index of a room's table in the scenario.
+    /// Returns the index of the room's `[[rooms]]` table in the scenario.
     pub(crate) fn group(&self, room: u32) -> usize {
         self.locate(room).0.group
     }
@@ -74,7 +75,7 @@ impl Rooms {
         self.locate(room).1.len() as u32
     }
 
-    /// One of a room's members; `index` is below its size.
+    /// Returns the member at `index`, which must be below the room's size.
     pub(crate) fn member(&self, room: u32, index: u32) -> u32 {
         let (layer, positions) = self.locate(room);
         ((u64::from(positions.start + index) + self.people - layer.shift) * layer.inverse % self.people) as u32
@@ -91,10 +92,10 @@ impl Rooms {
     }
 }
 
-/// Cuts a row of people into rooms whose sizes fall by Zipf's law.
+/// Splits a sequence of users into rooms whose sizes follow Zipf's law. Returns each room's end position.
 fn cut(group: &RoomGroup, people: u32) -> Vec<u32> {
     let members = (f64::from(people) * group.share.0).ceil() as u32;
-    // A scenario that is tried with few people still has several rooms.
+    // Cap the size, so that a run with few users still has several rooms.
     let largest = f64::from(group.largest.min(members / 4));
     let (mut ends, mut end) = (Vec::new(), 0);
     while end < members {
@@ -108,7 +109,7 @@ fn cut(group: &RoomGroup, people: u32) -> Vec<u32> {
     ends
 }
 
-/// By the extended Euclidean algorithm; `None` if the two have a common divisor.
+/// Uses the extended Euclidean algorithm. Returns `None` if the two numbers are not coprime.
 fn modular_inverse(number: u64, modulus: u64) -> Option<u64> {
     let (mut remainders, mut factors) = ((modulus as i64, number as i64), (0, 1));
     while remainders.1 != 0 {

@@ -1,4 +1,4 @@
-//! When people are there, and how busy they are. Times are microseconds since the run began.
+//! Computes when users are online and how active they are. Times are microseconds since the run began.
 
 use super::Plan;
 use crate::users::{
@@ -6,10 +6,11 @@ use crate::users::{
     scenario::{Day, Ramp, Scenario},
 };
 
-/// How long after a computed change it is looked at, so that rounding can't hide it.
+/// Presence is re-evaluated this long after a computed change, so that rounding cannot hide the change.
 const MARGIN_US: u64 = 1_000;
 
-/// Straight lines between points. The first value holds before them, the last one after them, and 1 without any.
+/// A piecewise linear function of time. It is constant before the first point and after the last, and 1 if there are no
+/// points.
 #[derive(Debug)]
 pub(super) struct Curve(Vec<(f64, f64)>);
 
@@ -33,7 +34,7 @@ impl Curve {
         self.0.iter().map(|point| point.1).reduce(f64::max).unwrap_or(1.0)
     }
 
-    /// The times at which it passes a level.
+    /// Returns the times at which the curve crosses `level`.
     fn crossings(&self, level: f64) -> impl Iterator<Item = f64> {
         let lines = self.0.windows(2).map(|pair| (pair[0], pair[1]));
         let crossing = lines.filter(move |(from, to)| (level < from.1) != (level < to.1));
@@ -42,7 +43,7 @@ impl Curve {
 }
 
 impl Plan {
-    /// Whether a person wants to be signed in.
+    /// Returns whether a user should be signed in at `time`.
     pub(crate) fn is_present(&self, person: u32, time: u64) -> bool {
         let at_work = self.scenario.day.as_ref().is_none_or(|day| {
             let [until_coming, until_going] = self.hours_until_work_changes(day, person, time);
@@ -51,7 +52,7 @@ impl Plan {
         at_work && self.rank(person) < self.online.at(time)
     }
 
-    /// The next time at which that may change, within the run.
+    /// Returns the next time within the run at which a user's presence may change.
     pub(crate) fn next_change(&self, person: u32, time: u64) -> Option<u64> {
         let duration = self.scenario.duration.0;
         let by_ramp = self.online.crossings(self.rank(person)).filter(|crossing| *crossing >= time as f64);
@@ -62,30 +63,30 @@ impl Plan {
         by_ramp.chain(by_day).map(|change| change as u64 + MARGIN_US).min().filter(|change| *change < duration)
     }
 
-    /// When a person next considers doing something. Such times come as often as the busiest part of the run needs
-    /// them, and [`Self::acts`] thins them out.
+    /// Returns a user's next candidate time for an action. Candidates occur at the run's peak rate, and [`Self::acts`]
+    /// thins them out.
     pub(crate) fn next_action(&self, person: u32, time: u64) -> u64 {
         let mean = self.habit(person).think.0 as f64 / self.activity.peak().max(1e-6);
         time.saturating_add(self.dice(Draw::Pause, person, time).exponential(mean))
     }
 
-    /// Whether somebody who has drawn a number from 0 to 1 does what they consider.
+    /// Returns whether a candidate action takes place, given a uniform random number from 0 to 1.
     pub(crate) fn acts(&self, drawn: f64, time: u64) -> bool {
         drawn * self.activity.peak() < self.activity.at(time)
     }
 
-    /// People of a low rank come first and go last.
+    /// Returns a user's rank from 0 to 1. Users with a low rank sign in first and sign out last.
     fn rank(&self, person: u32) -> f64 {
         self.dice(Draw::Rank, person, 0).unit()
     }
 
-    /// Hours of the simulated day until a person next comes, and until they next go.
+    /// Returns the simulated hours until a user next starts work, and until they next finish.
     fn hours_until_work_changes(&self, day: &Day, person: u32, time: u64) -> [f64; 2] {
         let passed = day.lasts.hours() * time as f64 / self.scenario.duration.0 as f64;
         let clock = day.begins.0 + passed + self.scenario.offices[self.office(person)].utc_offset;
         let spread = day.spread.map_or(0.0, |spread| spread.hours());
         let mut dice = self.dice(Draw::WorkingHours, person, 0);
-        // The difference of two even draws makes most people nearly punctual.
+        // The difference of two uniform values has a triangular distribution, so most users are nearly punctual.
         day.work.map(|usual| (usual.0 + spread * (dice.unit() - dice.unit()) - clock).rem_euclid(24.0))
     }
 }

@@ -10,7 +10,7 @@ fn present(plan: &Plan, seconds: u64) -> usize {
 }
 
 #[test]
-fn rooms_know_their_members_and_members_their_rooms() {
+fn membership_is_consistent_by_room_and_by_user() {
     let text = "count = 1000\nduration = \"1m\"\n[[rooms]]\nlargest = 120\nper_person = 2\n\
                 [[rooms]]\nshare = 0.1\n[[rooms]]\nall_hands = true";
     let (plan, other) = (plan(text, 1), plan(text, 2));
@@ -22,11 +22,11 @@ fn rooms_know_their_members_and_members_their_rooms() {
     assert_eq!(by_room, by_person);
     assert_eq!(by_person.len(), 3 * 1_100 + 110);
     assert_eq!([0, 1, 2, 50, rooms.count() - 1].map(|room| rooms.size(room)), [120, 60, 40, 5, 1_100]);
-    assert!(!rooms.members(0).eq(other.rooms.members(0)), "the seed decides");
+    assert!(!rooms.members(0).eq(other.rooms.members(0)), "another seed gives other members");
 }
 
 #[test]
-fn workers_share_out_people_and_sockets_evenly() {
+fn users_and_sockets_are_split_evenly_among_workers() {
     let plan = plan("count = 1000000\nduration = \"1m\"\n[[rooms]]\nall_hands = true", 1);
     let shares: Vec<_> = (0..7).map(|worker| plan.people_of(worker, 7)).collect();
     assert!(
@@ -38,7 +38,7 @@ fn workers_share_out_people_and_sockets_evenly() {
 }
 
 #[test]
-fn people_come_and_go_by_ramps_and_working_hours() {
+fn presence_follows_ramps_and_working_hours() {
     let head = "count = 1000\nsockets = 0\nduration = \"24s\"\n[[rooms]]\n";
     let ramps = "[[ramps]]\nat = \"0s\"\nonline = 0\n[[ramps]]\nat = \"50%\"\nonline = 1\n";
     let day = "[day]\nbegins = \"00:00\"\nlasts = \"24h\"\nwork = [\"09:00\", \"17:00\"]\nspread = \"30m\"\n\

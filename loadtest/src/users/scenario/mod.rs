@@ -1,4 +1,4 @@
-//! Scenario files, and the ready ones. docs/load-test/scenarios.md is their reference.
+//! Scenario files and the built-in scenarios. The format is described in docs/load-test/scenarios.md.
 
 #[cfg(test)]
 mod tests;
@@ -13,7 +13,7 @@ pub(crate) use units::{Fraction, Moment, SECOND, Span, TimeOfDay, Weight};
 
 use crate::results::Threshold;
 
-/// The scenarios that are built in, by name.
+/// The built-in scenarios, by name.
 pub(crate) const READY: [(&str, &str); 7] = [
     ("office-day", include_str!("ready/office-day.toml")),
     ("peak-hour", include_str!("ready/peak-hour.toml")),
@@ -27,10 +27,10 @@ pub(crate) const READY: [(&str, &str); 7] = [
 /// The phases of a run, in order, as reports and thresholds name them.
 pub(crate) const PHASES: [&str; 5] = ["rooms", "join", "follow", "run", "check"];
 
-/// Bytes of a scenario file: a hundred times the longest that is built in.
+/// The maximum size of a scenario file, a hundred times that of the longest built-in scenario.
 const FILE_BYTES: u64 = 256 << 10;
 
-/// A scenario's text and what the command line says instead. Each worker reads it for itself.
+/// A scenario's text with the overrides from the command line. Each worker parses it separately.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Source {
     pub(crate) name: String,
@@ -41,7 +41,7 @@ pub(crate) struct Source {
 }
 
 impl Source {
-    /// A ready scenario by its name, or else a file.
+    /// Loads the built-in scenario with this name, or else the file at this path.
     pub(crate) fn find(name: &str) -> Result<Self> {
         let path = Path::new(name);
         let text = match ready(name) {
@@ -66,7 +66,7 @@ impl Source {
         let read = || -> Result<Scenario> {
             let mut scenario: Scenario = toml::from_str(&self.text)?;
             if let Some(count) = self.count {
-                // Sockets that the file counts were meant for its own number of people.
+                // The file's socket count was meant for the file's user count, so reset it to the default.
                 (scenario.count, scenario.sockets) = (count, None);
             }
             scenario.sockets = self.sockets.or(scenario.sockets);
@@ -78,7 +78,7 @@ impl Source {
     }
 }
 
-/// The text of a scenario that is built in.
+/// Returns the text of a built-in scenario.
 pub(crate) fn ready(name: &str) -> Result<&'static str> {
     let text = READY.iter().find(|ready| ready.0 == name).map(|ready| ready.1);
     text.with_context(|| {
@@ -86,13 +86,13 @@ pub(crate) fn ready(name: &str) -> Result<&'static str> {
     })
 }
 
-/// Who does what, and when.
+/// A parsed scenario, which describes the users and their behaviour over time.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Scenario {
     #[serde(default)]
     pub(crate) description: String,
-    /// People on trunks.
+    /// The number of users on trunks.
     pub(crate) count: u32,
     sockets: Option<u32>,
     pub(crate) duration: Span,
@@ -133,38 +133,38 @@ fn one_default<T: Default>() -> Vec<T> {
 }
 
 impl Scenario {
-    /// People on WebSockets of their own.
+    /// Returns the number of users who have their own WebSocket.
     pub(crate) fn sockets(&self) -> u32 {
         self.sockets.unwrap_or(self.count / 10)
     }
 
-    /// Everybody.
+    /// Returns the total number of users.
     pub(crate) fn people(&self) -> u32 {
         self.count.saturating_add(self.sockets())
     }
 
-    /// The part of all people who are from outside the company.
+    /// Returns the fraction of users who are external to the company.
     pub(crate) fn outside_share(&self) -> f64 {
         let shares = |offices: &mut dyn Iterator<Item = &Office>| offices.map(|office| office.share.0).sum::<f64>();
         shares(&mut self.offices.iter().filter(|office| office.zone == Zone::Outside))
             / shares(&mut self.offices.iter())
     }
 
-    /// Whether anybody ever does this.
+    /// Returns whether any user ever performs this action.
     pub(crate) fn has(&self, action: impl Fn(&Actions) -> Weight) -> bool {
         self.habits.iter().any(|habit| habit.share.0 > 0.0 && action(&habit.actions).0 > 0.0)
     }
 }
 
-/// How hard the cluster is pressed, over all workers, and how long it is waited for.
+/// Concurrency limits over all workers, and the timeout for a stalled cluster.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Pace {
-    /// People who sign in, join or begin to follow at a time, before the run.
+    /// The number of users who concurrently sign in, join or start following before the run.
     pub(crate) setup: u32,
-    /// People who sign in at a time during the run.
+    /// The number of users who concurrently sign in during the run.
     pub(crate) sign_ins: u32,
-    /// How long nothing may move, before or after the run, until the test gives up.
+    /// How long the test tolerates no progress, before or after the run, until it aborts.
     pub(crate) patience: Span,
 }
 
@@ -180,11 +180,11 @@ impl Default for Pace {
 pub(crate) struct Day {
     /// The time in UTC at which the run begins.
     pub(crate) begins: TimeOfDay,
-    /// How much of the day the run stands for.
+    /// The simulated time that the run represents.
     pub(crate) lasts: Span,
-    /// When people come and go, in their office's time.
+    /// The start and end of work, in each office's local time.
     pub(crate) work: [TimeOfDay; 2],
-    /// By how much each of them is earlier or later, at most.
+    /// The maximum amount by which a user starts or ends work earlier or later.
     pub(crate) spread: Option<Span>,
 }
 
@@ -193,9 +193,9 @@ pub(crate) struct Day {
 pub(crate) struct Office {
     pub(crate) name: String,
     pub(crate) share: Weight,
-    /// Hours by which its clocks are ahead of UTC.
+    /// The hours by which the office's local time is ahead of UTC.
     pub(crate) utc_offset: f64,
-    /// Names, sites or addresses of the routers that its people use; empty for all.
+    /// The names, sites or addresses of the routers that the office's users connect to. Empty means all.
     pub(crate) routers: Vec<String>,
     pub(crate) zone: Zone,
 }
@@ -209,15 +209,15 @@ impl Default for Office {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Zone {
-    /// They join public rooms by themselves.
+    /// Employees, who join public rooms by themselves.
     Staff,
-    /// They are invited into all their rooms, as guests.
+    /// Users who are invited to all their rooms as guests.
     Guests,
-    /// Guests who are from outside the company: they sign in at routers of the DMZ alone.
+    /// Guests from outside the company, who can sign in only at DMZ routers.
     Outside,
 }
 
-/// A point of the lines along which the number of people, and how much they do, rise and fall.
+/// A point on the piecewise linear curves of the share of users online and of their activity.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Ramp {
@@ -231,20 +231,20 @@ pub(crate) struct Ramp {
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct RoomGroup {
     pub(crate) name: String,
-    /// The part of all people that is shared out among them.
+    /// The fraction of all users who are distributed among these rooms.
     pub(crate) share: Fraction,
-    /// How many times people are shared out.
+    /// The number of these rooms that each such user is in.
     pub(crate) per_person: u8,
     pub(crate) largest: u32,
     pub(crate) smallest: u32,
-    /// The exponent of the law by which sizes fall with their rank.
+    /// The exponent of the Zipf distribution of room sizes.
     pub(crate) zipf: Weight,
-    /// As few rooms as can hold everybody, whatever the sizes say.
+    /// Use as few rooms as can hold all members, ignoring `largest` and `smallest`.
     pub(crate) all_hands: bool,
     pub(crate) private: bool,
-    /// How much a member prefers such a room when writing.
+    /// The relative likelihood that a member picks such a room for a message.
     pub(crate) traffic: Weight,
-    /// Somebody speaks in each room at this interval, whatever its size.
+    /// A random member sends a message to each room at this interval, regardless of the room's size.
     pub(crate) speak_every: Option<Moment>,
 }
 
@@ -265,7 +265,7 @@ impl Default for RoomGroup {
     }
 }
 
-/// How a part of the people behaves.
+/// The behaviour of a share of the users.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Habit {
@@ -274,18 +274,18 @@ pub(crate) struct Habit {
     /// The mean time between two actions.
     pub(crate) think: Span,
     pub(crate) actions: Actions,
-    /// The shortest and the longest text.
+    /// The minimum and maximum length of a message.
     pub(crate) text_bytes: [u32; 2],
     pub(crate) file_bytes: u32,
-    /// The part of their messages that is announced by typing.
+    /// The fraction of messages that are preceded by a typing signal.
     pub(crate) typing: Fraction,
-    /// The part of the messages that they get after which they move their read mark.
+    /// The fraction of received messages after which the user moves their read mark.
     read_marks: Option<Fraction>,
     /// The mean time until the web client opens a room that it has not cached.
     pub(crate) open_room_every: Span,
     /// The mean time until the web client opens the inbox.
     pub(crate) inbox_every: Span,
-    /// Slow readers: they stop reading now and then.
+    /// Makes the users slow readers, who occasionally stop reading.
     pub(crate) stalls: Option<Interruption>,
 }
 
@@ -314,7 +314,7 @@ impl Default for Habit {
     }
 }
 
-/// What people do after they have thought, in proportion.
+/// The relative weights of the actions that a user performs after each think time.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Actions {
@@ -323,45 +323,45 @@ pub(crate) struct Actions {
     pub(crate) search: Weight,
     pub(crate) file: Weight,
     pub(crate) presence: Weight,
-    /// Tries to follow and to read a private room of others.
+    /// Tries to follow and read a private room without being a member.
     pub(crate) probe: Weight,
 }
 
-/// Something that happens to a person now and then, for a while.
+/// A recurring, temporary interruption of a user's session.
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Interruption {
-    /// The mean time from the end of one to the next.
+    /// The mean time from the end of one interruption to the start of the next.
     pub(crate) every: Span,
     pub(crate) lasts: Span,
 }
 
-/// People lose their sessions at one moment, and come back at one moment.
+/// A reconnect storm: many users lose their sessions at the same moment, and reconnect at the same moment.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Storm {
     pub(crate) at: Moment,
     pub(crate) share: Fraction,
-    /// Only people of this office.
+    /// Restricts the storm to the users of this office.
     pub(crate) office: Option<String>,
-    /// How long they stay away.
+    /// How long the users stay disconnected.
     pub(crate) lasts: Option<Span>,
 }
 
-/// Something that is done to the cluster: exactly one of `run`, `kill` and `restart`.
+/// An action on the cluster at a given time: exactly one of `run`, `kill` and `restart`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Hook {
     pub(crate) at: Moment,
     /// A command for `sh -c`.
     pub(crate) run: Option<String>,
-    /// A process of the cluster that `--dev` has started.
+    /// The name of a process in the cluster that `--dev` started.
     pub(crate) kill: Option<String>,
     pub(crate) restart: Option<String>,
 }
 
 impl Hook {
-    /// The process of the development cluster that it is about.
+    /// Returns the process that the hook kills or restarts.
     pub(crate) fn process(&self) -> Option<&str> {
         self.kill.as_deref().or(self.restart.as_deref())
     }

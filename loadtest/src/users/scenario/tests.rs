@@ -9,7 +9,7 @@ fn refusal(text: &str) -> String {
 }
 
 #[test]
-fn ready_scenarios_can_be_planned_at_any_size_and_length() {
+fn built_in_scenarios_can_be_planned_at_small_sizes() {
     for (name, _) in READY {
         let source = Source::find(name).unwrap();
         source.read().unwrap();
@@ -22,14 +22,14 @@ fn ready_scenarios_can_be_planned_at_any_size_and_length() {
 }
 
 #[test]
-fn the_example_of_the_reference_is_a_scenario() {
+fn documented_example_scenario_is_valid() {
     let page = include_str!("../../../../docs/load-test/scenarios.md");
     let text = page.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
     Source { text: text.into(), ..Source::default() }.read().unwrap();
 }
 
 #[test]
-fn says_what_is_wrong() {
+fn invalid_scenario_error_explains_the_problem() {
     for (addition, expected) in [
         ("larges = 5", "unknown field `larges`, expected one of"),
         ("larges = 5", "line 4"),

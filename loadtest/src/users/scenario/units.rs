@@ -1,4 +1,4 @@
-//! Spans of time, moments and shares, as scenario files write them.
+//! The durations, time offsets and shares used in scenario files.
 
 use std::{str::FromStr, time::Duration};
 
@@ -8,10 +8,10 @@ use serde::Deserialize;
 pub(crate) const SECOND: u64 = 1_000_000;
 /// Microseconds in an hour.
 const HOUR: u64 = 3_600 * SECOND;
-/// The longest span: a week's soak test.
+/// The longest duration, which allows a week-long soak test.
 const LONGEST: u64 = 7 * 24 * HOUR;
 
-/// A value that has to be a text, or what to write instead: the reader of TOML would only name types.
+/// Requires a TOML string. The error shows an example, whereas the TOML parser's own would only name types.
 fn quoted(value: toml::Value, what: &str, example: &str) -> Result<String, String> {
     match value {
         toml::Value::String(text) => Ok(text),
@@ -19,7 +19,7 @@ fn quoted(value: toml::Value, what: &str, example: &str) -> Result<String, Strin
     }
 }
 
-/// A span of time above 0, in microseconds.
+/// A positive duration in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "toml::Value")]
 pub(crate) struct Span(pub(crate) u64);
@@ -60,7 +60,7 @@ impl TryFrom<toml::Value> for Span {
     }
 }
 
-/// A moment of the run. One that is given in percent moves with `--duration`.
+/// A time offset within the run. A percentage scales with `--duration`.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
 #[serde(try_from = "toml::Value")]
 pub(crate) enum Moment {
@@ -69,7 +69,7 @@ pub(crate) enum Moment {
 }
 
 impl Moment {
-    /// Microseconds since the beginning of a run that lasts so long.
+    /// Returns the offset in microseconds, for a run of this `duration`.
     pub(crate) fn within(self, duration: Span) -> u64 {
         match self {
             Self::Microseconds(at) => at,
@@ -111,7 +111,7 @@ impl TryFrom<toml::Value> for TimeOfDay {
     }
 }
 
-/// A part of a whole, from 0 to 1.
+/// A fraction from 0 to 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
 #[serde(try_from = "f64")]
 pub(crate) struct Fraction(pub(crate) f64);
@@ -125,7 +125,7 @@ impl TryFrom<f64> for Fraction {
     }
 }
 
-/// A number that counts in proportion to others.
+/// A relative weight.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
 #[serde(try_from = "f64")]
 pub(crate) struct Weight(pub(crate) f64);

@@ -1,21 +1,20 @@
-//! Refuses scenarios whose values are well-formed but make no sense, or have no bounds.
+//! Rejects scenarios whose values are well-formed but inconsistent or out of range.
 
 use anyhow::{Context, Result, ensure};
 
 use super::{Day, Habit, Moment, PHASES, RoomGroup, SECOND, Scenario, Span};
 use crate::users::{plan::ROOM_MEMBERS, text};
 
-/// People of a run.
 const PEOPLE: u32 = 50_000_000;
-/// Rooms of one person: as many as a hello resumes.
+/// The maximum number of rooms per user, which is the number of cursors that a hello frame can resume.
 const ROOMS_PER_PERSON: u32 = 1_000;
-/// Memberships of a run, which are numbered in 32 bits.
+/// The maximum number of memberships in a run, which are indexed with 32 bits.
 const MEMBERSHIPS: u64 = 1_000_000_000;
-/// Offices, habits, kinds of rooms, ramps, storms and hooks, each.
+/// The maximum number of tables of each kind: offices, habits, rooms, ramps, storms and hooks.
 const LIST_ITEMS: usize = 250;
-/// Bytes of a message's text, as the product bounds them.
+/// The product's limit on the length of a message.
 const TEXT_BYTES: u32 = 16_384;
-/// Bytes of a file, which is made in memory.
+/// The maximum size of a file, which is generated in memory.
 const FILE_BYTES: u32 = 16 << 20;
 
 pub(super) fn check(scenario: &Scenario) -> Result<()> {
