@@ -117,9 +117,9 @@ impl Blackened {
                 entire.extend(said(entry).iter().flat_map(texts_of).map(|text| fold(&text)));
             }
         }
-        let has = |said: &str| {
-            let said = fold(said);
-            forms(&said).any(|form| entire.contains(&*form) || texts.iter().any(|text| form.contains(&**text)))
+        let has = |candidate: &str| {
+            let folded = fold(candidate);
+            forms(&folded).any(|form| entire.contains(&*form) || texts.iter().any(|text| form.contains(&**text)))
         };
         let mut places = Vec::new();
         for entry in entries {

@@ -1,4 +1,4 @@
-//! Derives from a room's entries who was a member, and when.
+//! Derives a room's membership periods from its entries.
 
 use std::collections::BTreeMap;
 
@@ -6,34 +6,35 @@ use hansard_domain::RuleId;
 use hansard_domain::level::{OWN_WISH, SECOND_PEOPLE};
 use serde::{Deserialize, Serialize};
 
-/// One period of a person's membership in a room.
+/// One period of a user's membership in a room.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct Spell")] // The name used in error messages about a damaged manifest.
 pub struct Spell {
-    /// The person.
+    /// The user's id.
     pub person: String,
-    /// The last role that they had in it.
+    /// The user's last role in this period.
     pub role: String,
-    /// The entry by which they came, and its time.
+    /// The seq and time of the entry that began the membership.
     pub from_seq: u64,
     pub from: String,
-    /// The entry by which they went, and its time; none: they were there at the end.
+    /// The seq and time of the entry that ended the membership. `None` if it lasted until the end of the export.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to_seq: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// The first seq that they could read from before they joined, in a public room, a branch or a shared history.
+    /// The first seq that the user could read from before joining, in a public room, a branch or a shared history.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads_from_seq: Option<u64>,
 }
 
 impl Spell {
-    /// Whether the person was there when this was said.
+    /// Whether the user was a member at `seq`.
     pub fn has(&self, seq: u64) -> bool {
         self.from_seq <= seq && self.to_seq.is_none_or(|to| seq < to)
     }
 }
 
-/// What matters of an entry of a room here.
+/// The fields of a room's entry that affect membership.
 #[derive(Debug, Default, Deserialize)]
 pub struct Step {
     pub seq: u64,
@@ -51,28 +52,30 @@ pub struct Step {
 }
 
 impl Step {
-    /// Whether the rule book keeps what was said before from whoever comes in by it.
+    /// Whether the policy hides the room's earlier messages from the user who joins with this entry.
     fn hides_earlier(&self) -> bool {
         self.level >= SECOND_PEOPLE
             && [RuleId::ContactsTalk, RuleId::SeenFromNow].map(RuleId::number).contains(&self.rule)
     }
 }
 
-/// A room's people, entry by entry.
+/// Tracks a room's membership, entry by entry.
 #[derive(Debug, Default)]
 pub struct Members {
     spells: Vec<Spell>,
-    /// Where the newest spell of each person is, and whether they left by their own wish: then an invitation only asks them back.
+    /// For each user, the index of their latest period, and whether they left voluntarily. An invitation does not
+    /// re-add a user who did.
     newest: BTreeMap<String, (usize, bool)>,
-    /// From which seq on the history was shared last.
+    /// The seq from which the history was most recently shared.
     shared_from: Option<u64>,
-    /// The spells from which the rule book kept nothing. If the room is made private, they began while it was public.
+    /// The indexes of the periods whose view of the history the policy did not restrict. If the room is later made
+    /// private, they began while it was public.
     unrestricted: Vec<usize>,
     is_public: bool,
 }
 
 impl Members {
-    /// Takes in the room's next entry.
+    /// Applies the room's next entry.
     pub fn take(&mut self, step: &Step) {
         let role = step.role.as_deref();
         match step.kind.as_str() {
@@ -99,7 +102,7 @@ impl Members {
                     self.spells[*at].role = role.unwrap_or("owner").to_owned();
                 }
             }
-            // Only owners rename a room, and whoever names a group talk becomes its owner.
+            // Only owners can rename a room, and a user who names a group DM becomes its owner.
             "renamed" => {
                 if let Some((at, _)) = self.newest.get(&step.actor) {
                     "owner".clone_into(&mut self.spells[*at].role);
@@ -114,7 +117,7 @@ impl Members {
         }
     }
 
-    /// All spells, in the order in which they began.
+    /// Returns all periods, in the order in which they began.
     pub fn into_spells(mut self) -> Vec<Spell> {
         if self.is_public {
             self.open_history();
@@ -122,7 +125,7 @@ impl Members {
         self.spells
     }
 
-    /// Records that the members so far joined a public room, and could read all of it.
+    /// Records that the members so far joined a public room, and could read its entire history.
     fn open_history(&mut self) {
         self.unrestricted.iter().for_each(|at| self.spells[*at].reads_from_seq = Some(1));
     }
@@ -162,17 +165,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_came_while_a_room_was_public_or_shared_reads_what_was_before() {
+    fn joiners_of_public_or_shared_rooms_read_earlier_history() {
         let (mut members, walled) = (Members::default(), RuleId::SeenFromNow.number());
         let steps = [
             ("room_created", "ann", 0),
             ("joined", "public", 0),
-            ("joined", "walled", walled),
+            ("joined", "restricted", walled),
             ("made_private", "ann", 0),
             ("joined", "private", 0),
             ("history_shared", "ann", 0),
             ("joined", "shared", RuleId::ReadsSharedHistory.number()),
-            ("joined", "walled too", walled),
+            ("joined", "also restricted", walled),
             ("history_unshared", "ann", 0),
             ("joined", "unshared", 0),
             ("joined", "branch", RuleId::MembersBranch.number()),
@@ -193,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn people_are_there_from_when_they_came_until_they_went() {
+    fn membership_periods_follow_joins_and_departures() {
         let mut members = Members::default();
         let steps = [
             ("room_created", "ann", None, Some("owner")),

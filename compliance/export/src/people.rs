@@ -1,5 +1,5 @@
-//! Writes `people.json`, which maps the ids in an export to the names that people had at the time. The names come from
-//! the entries of `meta`'s record.
+//! Writes `people.json`, which maps the ids in an export to the names that users had at the time. The names come from
+//! the audit log of `meta`.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
@@ -17,31 +17,31 @@ use crate::folder::Folder;
 use crate::line::time;
 use crate::lines_of;
 
-/// Its name in the export's folder.
 pub const NAME: &str = "people.json";
 
-/// What works on the record, and so acts in it.
+/// The workers that can appear as actors in the audit log.
 const WORKERS: [&str; 6] = ["digest", "export", "files", "scan", "search", "watch"];
 
-/// What a person was called from a time on.
+/// A user's name and addresses, valid from the time `from`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct Called")] // The name used in error messages about a damaged file.
 pub struct Called {
     from: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     name: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     email: String,
-    /// By what name they sign in.
+    /// The sign-in name.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     subject: String,
 }
 
-/// Of each person by id all that they were called, the newest last.
+/// The name history of each user by id, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct People(BTreeMap<String, Vec<Called>>);
 
 impl People {
-    /// That of an export's folder; none of one that was made by an earlier release.
+    /// Reads an export's `people.json`. Returns `None` for exports of earlier releases, which have none.
     pub fn open(folder: &Path) -> Result<Option<Self>> {
         let path = folder.join(NAME);
         match fs::read(&path) {
@@ -53,7 +53,7 @@ impl People {
         }
     }
 
-    /// Takes in somebody as they are now, and the names that they had, each from a time on.
+    /// Adds a user's current details and name history. Each name comes with the time from which it applied.
     pub(crate) fn learn(&mut self, person: v1::Person, mut names: Vec<(i64, String)>) {
         let v1::Person { id, name, email, subject, .. } = person;
         names.dedup_by(|later, earlier| later.1 == earlier.1);
@@ -65,58 +65,58 @@ impl People {
         self.0.insert(id, all);
     }
 
-    /// Writes it into an export's folder.
+    /// Writes `people.json` into an export.
     pub fn write<'a>(&self, folder: impl Into<Folder<'a>>) -> Result<()> {
         folder.into().put(NAME, &serde_json::to_vec_pretty(self)?)
     }
 
-    /// What was known of a person then; of whoever was not known by it yet, what was known first.
+    /// Returns a field's value at `time`. If it had no value yet, returns its first value.
     fn then(&self, person: &str, time: &str, what: fn(&Called) -> &str) -> Option<&str> {
         let mut known = self.0.get(person)?.iter().filter(|called| !what(called).is_empty()).peekable();
         let first = known.peek().copied();
         known.take_while(|called| *called.from <= *time).last().or(first).map(what)
     }
 
-    /// What a person was called then: by the account, else by the sign-in, else by the id.
+    /// Returns a user's display name at `time`, falling back to the sign-in name and then to the id.
     pub fn name(&self, person: &str, time: &str) -> String {
         let name = self.then(person, time, |called| &called.name);
         name.or_else(|| self.then(person, time, |called| &called.subject)).unwrap_or(person).to_owned()
     }
 
-    /// A person's address then, if one is known that a mail's head can have.
+    /// Returns a user's e-mail address at `time`, if it is known and safe to use in a header.
     pub fn email(&self, person: &str, time: &str) -> Option<&str> {
         let email = self.then(person, time, |called| &called.email)?;
         let fits = |c: char| c.is_ascii_alphanumeric() || "@.-_+".contains(c);
         (email.matches('@').count() == 1 && email.chars().all(fits)).then_some(email)
     }
 
-    /// All current and former names, e-mail addresses and sign-in names.
+    /// Returns all current and former names, e-mail addresses and sign-in names.
     pub(crate) fn texts(&self) -> impl Iterator<Item = &String> {
         self.0.values().flatten().flat_map(|called| [&called.name, &called.email, &called.subject])
     }
 
-    /// What each was called last.
+    /// Returns each user's latest name.
     pub fn newest(&self) -> BTreeMap<String, String> {
         self.0.keys().map(|person| (person.clone(), self.name(person, "~"))).collect()
     }
 }
 
-/// What the cluster's own record says of people, as it is read.
+/// The user directory, built up from the entries of `meta`.
 #[derive(Debug, Default)]
 pub struct Directory {
     called: BTreeMap<PersonId, Vec<Called>>,
     accounts: HashMap<PersonId, (String, Attributes)>,
     subjects: HashMap<(String, String), PersonId>,
-    /// Whom invitations are for that were made for somebody who is known.
+    /// Maps each invitation that was made for an existing user to that user.
     invited: HashMap<CredentialId, PersonId>,
-    /// Ids of which the record speaks, and who that is.
+    /// Maps an alternative id in the audit log to the user it stands for.
     others: BTreeMap<PersonId, PersonId>,
     /// The bots that each user owns or has owned.
     bots: HashMap<PersonId, Vec<PersonId>>,
 }
 
 impl Directory {
-    /// Takes in the next entry that speaks of people.
+    /// Applies the next entry of `meta`. Entries that do not concern users are ignored.
     pub fn take(&mut self, action: MetaAction, time_us: i64) {
         match action {
             MetaAction::EnrollPerson { person, issuer, subject } => {
@@ -131,7 +131,8 @@ impl Directory {
     fn take_account(&mut self, action: AccountAction, time_us: i64) {
         match action {
             AccountAction::MakeAccount { person, issuer, subject, attributes } => {
-                // Entries of the first two feature levels have the id that was drawn for somebody new. Whoever had come before keeps theirs.
+                // Entries of feature levels 1 and 2 contain a newly generated id even for an existing user, who keeps
+                // their original id.
                 let holder = *self.subjects.entry((issuer, subject.clone())).or_insert(person);
                 self.same(person, holder);
                 self.change(holder, Some(&subject), &attributes, time_us);
@@ -187,14 +188,14 @@ impl Directory {
         self.bots.entry(owner).or_default().push(bot);
     }
 
-    /// The ids of a user's account, followed by those of each bot that the user owns or has owned.
+    /// Returns the ids of a user's account, followed by the ids of each bot that the user owns or has owned.
     pub fn accounts_of(&self, person: PersonId) -> Vec<BTreeSet<PersonId>> {
         let ids = self.ids_of(person);
         let bots: BTreeSet<PersonId> = ids.iter().filter_map(|id| self.bots.get(id)).flatten().copied().collect();
         std::iter::once(ids).chain(bots.into_iter().map(|bot| self.ids_of(bot))).collect()
     }
 
-    /// A person by all ids by which the record speaks of them.
+    /// Returns all ids under which the audit log refers to a user.
     pub fn ids_of(&self, person: PersonId) -> BTreeSet<PersonId> {
         let mut found = BTreeSet::from([person]);
         loop {
@@ -207,14 +208,14 @@ impl Directory {
         }
     }
 
-    /// Whom the record means by an id, with their account; none: it is no person's.
+    /// Resolves an id to its user and account. Returns `None` if the id is not a user's.
     pub fn account(&self, id: PersonId) -> Option<(PersonId, &Attributes)> {
         let others = std::iter::successors(Some(id), |id| self.others.get(id).copied());
         let person = others.take(self.others.len() + 1).last()?;
         self.accounts.get(&person).map(|(_, account)| (person, account))
     }
 
-    /// Names for these ids; for all if none are given.
+    /// Returns the name histories of these ids, or of all users if `wanted` is `None`.
     pub fn people(&self, wanted: Option<&BTreeSet<String>>) -> People {
         let called = |name: String| vec![Called { name, ..Called::default() }];
         let mut all: BTreeMap<String, Vec<Called>> =
@@ -230,7 +231,7 @@ impl Directory {
     }
 }
 
-/// Of whom the lines of an export speak.
+/// Returns the ids of all users that an export's lines refer to.
 pub fn named_in<'a>(folder: impl Into<Folder<'a>>, shards: impl Iterator<Item = ShardId>) -> Result<BTreeSet<String>> {
     #[derive(Deserialize)]
     struct Line {
@@ -266,12 +267,12 @@ mod tests {
 
     // Promise exports-are-whole.
     #[test]
-    fn people_have_the_names_that_they_had_then() {
+    fn names_are_resolved_as_of_given_time() {
         let [erika, drawn] = [1, 2].map(|byte| PersonId::from_bytes([byte; 16]));
         let (issuer, subject) = ("https://id".to_owned(), "91c5e0aa".to_owned());
         let named = |name: &str| Attributes::default().with(Attribute::Name, name);
         let enroll = MetaAction::EnrollPerson { person: erika, issuer: issuer.clone(), subject: subject.clone() };
-        // The directory lists her after she came: entries of the first levels have another id then.
+        // The directory provisions her after her first sign-in, so at feature levels 1 and 2 the entry has another id.
         let make = AccountAction::MakeAccount { person: drawn, issuer, subject, attributes: named("Erika Mustermann") };
         let marry = AccountAction::ChangeAccount { person: erika, revision: 0, changes: named("Erika Musterfrau") };
         let mut directory = Directory::default();
@@ -281,12 +282,12 @@ mod tests {
         let (people, id) = (directory.people(None), erika.to_string());
         let names = [0, 1, 2, 3, 4, 9].map(|second| people.name(&id, &time(second * 1_000_000)));
         let (before, now) = ("Erika Mustermann", "Erika Musterfrau");
-        assert_eq!(names, [before, before, before, before, now, now], "who had no name yet has the first one");
+        assert_eq!(names, [before, before, before, before, now, now], "the first name also applies to earlier times");
         assert_eq!(people.newest()[&id], now);
         assert_eq!(
             directory.ids_of(erika),
             BTreeSet::from([erika, drawn]),
-            "what is kept of her has the old entry, too"
+            "her ids include the generated id"
         );
         assert_eq!(people.name(&drawn.to_string(), &time(9_000_000)), now);
     }

@@ -1,5 +1,5 @@
-//! Prepares a collection for handing over: reference numbers by which all parties cite an entry, and the notes and tags
-//! of its messages.
+//! Prepares a collection for production to another party: the numbers by which all parties cite an entry, and the notes
+//! and tags of its messages.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -11,21 +11,20 @@ use crate::folder::Folder;
 use crate::formats::quoting::note;
 use crate::lines_of;
 
-/// Digits of a number, at least.
+/// The minimum number of digits in a production number.
 const DIGITS: usize = 6;
-/// The longest beginning of a number.
+/// The maximum length of a production number's prefix.
 const LONGEST: usize = 40;
 
-/// How the entries of an export are numbered.
+/// The production numbering of an export's entries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Numbers {
-    /// What each begins with.
     pub prefix: String,
-    /// The first one.
+    /// The number of the first entry.
     pub first: u64,
 }
 
-/// What was said of a message when it was collected.
+/// The auditor's note and tags on a collected message.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Remark {
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -34,25 +33,25 @@ pub struct Remark {
     pub tags: Vec<String>,
 }
 
-/// What a room is called whose first entry is not there.
+/// The title of a room whose first entry is not in the export.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Title {
-    /// Empty for a direct talk and a group talk.
+    /// Empty for a direct message or a group DM.
     pub name: String,
     pub is_direct: bool,
-    /// It began as a group talk.
+    /// Whether the room began as a group DM.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_group: bool,
-    /// Its later names, by the seq from which on it had them.
+    /// The room's later names, by the seq from which each applied.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub renamed: BTreeMap<u64, String>,
 }
 
-/// The number of each entry, by room and seq.
+/// The production number of each entry, by room and seq.
 #[derive(Default)]
 pub(crate) struct EntryNumbers(HashMap<(String, u64), String>);
 
-/// Takes what numbers begin with, as somebody types it: it stands in heads of mails and in names of files.
+/// Validates a prefix that a user typed. It must be safe for e-mail headers and file names.
 pub fn prefix(text: &str) -> Result<String, String> {
     let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
     if text.is_empty() || text.len() > LONGEST || !text.chars().all(fits) {
@@ -60,12 +59,12 @@ pub fn prefix(text: &str) -> Result<String, String> {
             "must consist of 1 to {LONGEST} letters, digits, hyphens, dots or underscores, for example ACME"
         ));
     }
-    // Else nobody could tell where the number begins.
+    // A separator is needed to show where the number begins.
     Ok(if text.ends_with(|c: char| c.is_ascii_digit()) { format!("{text}-") } else { text.to_owned() })
 }
 
 impl Remark {
-    /// In words, a line each.
+    /// Formats the note and the tags, each on its own line.
     pub fn told(&self) -> String {
         let line = |label: &str, value: &str| match value {
             "" => String::new(),
@@ -76,7 +75,8 @@ impl Remark {
 }
 
 impl EntryNumbers {
-    /// Numbers all entries of rooms: one room after the other, as they begin, and each room's in their order.
+    /// Numbers all entries of rooms. Rooms are ordered by the time of their first entry, and each room's entries by
+    /// seq.
     pub(crate) fn read(folder: Folder<'_>, shards: &[ShardId], numbers: &Numbers) -> Result<Self> {
         #[derive(Deserialize)]
         struct Line {
@@ -100,7 +100,7 @@ impl EntryNumbers {
         Ok(Self(entries.zip(numbers.first..).map(|(entry, at)| (entry, number(at))).collect()))
     }
 
-    /// That of an entry, if entries have numbers.
+    /// Returns an entry's production number, if entries are numbered.
     pub(crate) fn of(&self, room: &str, seq: u64) -> Option<&str> {
         if self.0.is_empty() {
             return None;
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_can_be_told_from_what_it_begins_with() {
+    fn prefix_is_validated_and_separated_from_digits() {
         assert_eq!(prefix("CASE-2026").as_deref(), Ok("CASE-2026-"));
         for wrong in ["", "a b", "a\r\nBcc: x", "../x", &"a".repeat(41)] {
             assert!(prefix(wrong).is_err(), "{wrong:?}");

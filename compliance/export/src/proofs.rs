@@ -1,4 +1,4 @@
-//! The proofs of an export: each record's checkpoint, and the hashes that stand in for the entries left out.
+//! The proofs of an export: each shard's checkpoint, and the hashes that replace omitted entries.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +9,7 @@ use crate::error::Result;
 use crate::file_of;
 use crate::folder::Folder;
 
-/// Of an export that has not all entries: those of `meta` that say who may sign.
+/// In a partial export, the file with the entries of `meta` that define the signers.
 const LEDGER: &str = "proof/meta.jsonl";
 
 fn checkpoint(shard: ShardId) -> String {
@@ -20,23 +20,24 @@ fn hashes(shard: ShardId) -> String {
     format!("proof/{shard}.hashes")
 }
 
-/// The file with a record's checkpoint.
+/// Returns the path of a shard's checkpoint.
 pub fn checkpoint_file(folder: &Path, shard: ShardId) -> PathBuf {
     folder.join(checkpoint(shard))
 }
 
-/// The file with the hashes that stand for what is not there of a record.
+/// Returns the path of the hashes that replace a shard's omitted entries.
 pub fn hashes_file(folder: &Path, shard: ShardId) -> PathBuf {
     folder.join(hashes(shard))
 }
 
-/// The entries of `meta` that say who may sign: where the whole record is exported, its own file; else one that has only these.
+/// Returns the path of the entries that define the signers: a separate file in a partial export, and otherwise the file
+/// of `meta`.
 pub fn ledger_file(folder: &Path) -> PathBuf {
     let apart = folder.join(LEDGER);
     if apart.exists() { apart } else { file_of(folder, ShardId::META) }
 }
 
-/// Writes what proves a record: its checkpoint, and where only a part of it is there, the hashes that stand for the rest.
+/// Writes a shard's proof: its checkpoint and, in a partial export, the hashes that replace omitted entries.
 pub fn put<'a>(folder: impl Into<Folder<'a>>, shard: ShardId, note: &str, gaps: Option<&[u8]>) -> Result<()> {
     let folder = folder.into();
     if let Some(gaps) = gaps {
@@ -45,7 +46,7 @@ pub fn put<'a>(folder: impl Into<Folder<'a>>, shard: ShardId, note: &str, gaps: 
     folder.put(&checkpoint(shard), note.as_bytes())
 }
 
-/// Writes the entries of `meta` that say who may sign.
+/// Writes the entries of `meta` that define the signers.
 pub fn put_ledger<'a>(folder: impl Into<Folder<'a>>, lines: &[u8]) -> Result<()> {
     folder.into().put(LEDGER, lines)
 }

@@ -14,15 +14,14 @@ use crate::error::{ErrorContext, Result};
 use crate::folder::Folder;
 use crate::{manifest, people};
 
-/// Its name in the export's folder.
 pub const NAME: &str = "SHA256SUMS";
 
-/// Folders that an export has.
+/// The subdirectories that belong to an export.
 const FOLDERS: [&str; 5] = ["eml", "files", "html", "proof", "rsmf"];
 
 const LEFT_BY_PROGRAMS: [&str; 2] = ["Thumbs.db", "desktop.ini"];
 
-/// Writes it; its own hash.
+/// Writes `SHA256SUMS`, and returns its hash.
 pub(crate) fn write(folder: Folder<'_>) -> Result<String> {
     let mut text = String::new();
     for path in files(folder)? {
@@ -32,7 +31,7 @@ pub(crate) fn write(folder: Folder<'_>) -> Result<String> {
     Ok(HEXLOWER.encode(digest::digest(&digest::SHA256, text.as_bytes()).as_ref()))
 }
 
-/// What is wrong with a folder, whose manifest has this hash.
+/// Checks an export's files against `SHA256SUMS`, which must have the hash `known`. Returns the findings.
 pub fn check(folder: &Path, known: &str) -> Result<Vec<String>> {
     let path = folder.join(NAME);
     let Ok(text) = fs::read(&path) else { return Ok(vec![format!("{NAME} is missing or unreadable")]) };
@@ -54,8 +53,8 @@ pub fn check(folder: &Path, known: &str) -> Result<Vec<String>> {
     Ok(wrong)
 }
 
-/// All files of an export but its manifest and the sums themselves, below the folder, in order. What somebody has laid beside them is theirs, and
-/// so is what programs leave in folders that people look into.
+/// Returns the sorted relative paths of an export's files, except the manifest and `SHA256SUMS`. Ignores hidden files,
+/// files created by file managers, and unrelated top-level files and directories.
 pub fn files<'a>(folder: impl Into<Folder<'a>>) -> Result<Vec<String>> {
     match folder.into() {
         Folder::Disk(folder) => files_on_disk(folder),
@@ -87,7 +86,7 @@ fn files_on_disk(folder: &Path) -> Result<Vec<String>> {
     Ok(found)
 }
 
-/// The SHA-256 of a file, in hex.
+/// Returns the SHA-256 of a file, in hex.
 pub fn hash<'a>(folder: impl Into<Folder<'a>>, name: &str) -> Result<String> {
     let folder = folder.into();
     let reading = || format!("cannot read {}", folder.shown(name));

@@ -1,4 +1,4 @@
-//! Writes an uncompressed ZIP archive front to back, without seeking. RSMF needs one around its manifest, and browsers
+//! Writes an uncompressed ZIP archive sequentially, without seeking. RSMF requires one for its manifest, and browsers
 //! need one to download a folder.
 
 use std::io::{self, Write};
@@ -19,18 +19,18 @@ const fn table() -> [u32; 256] {
 
 const TABLE: [u32; 256] = table();
 
-/// The checksum of what had this one so far, 0 at first, and goes on with these bytes.
+/// Updates the CRC-32 `so_far` with `bytes`. The initial value is 0.
 pub(crate) fn crc32(so_far: u32, bytes: &[u8]) -> u32 {
     !bytes.iter().fold(!so_far, |crc: u32, byte| crc >> 8 ^ TABLE[usize::from(crc as u8 ^ byte)])
 }
 
-/// A ZIP archive that is being written. All files are dated 1980, so that equal exports are equal byte for byte.
+/// A ZIP archive being written. All files are dated 1980, so that equal exports are identical byte for byte.
 pub(crate) struct Archive<W> {
     out: W,
-    /// Bytes that are written.
+    /// The number of bytes written.
     at: u64,
     files: u16,
-    /// What comes last: where each file is.
+    /// The central directory, which is written last.
     directory: Vec<u8>,
 }
 
@@ -39,7 +39,7 @@ impl<W: Write> Archive<W> {
         Self { out, at: 0, files: 0, directory: Vec::new() }
     }
 
-    /// Begins a file of this size and checksum: where its bytes go next.
+    /// Writes the header of a file with this size and checksum, and returns the writer for its content.
     pub(crate) fn add(&mut self, name: &str, size: u64, crc: u32) -> io::Result<&mut W> {
         let len = u16::try_from(name.len()).expect("file names are short");
         // Version 2.0, names in UTF-8, stored, 1 January 1980.
@@ -59,7 +59,7 @@ impl<W: Write> Archive<W> {
         Ok(&mut self.out)
     }
 
-    /// Ends it.
+    /// Writes the central directory, and returns the underlying writer.
     pub(crate) fn finish(mut self) -> io::Result<W> {
         self.out.write_all(&self.directory)?;
         self.out.write_all(b"PK\x05\x06\0\0\0\0")?;
@@ -71,7 +71,7 @@ impl<W: Write> Archive<W> {
     }
 }
 
-/// A size or a place in an archive.
+/// Converts a size or offset to ZIP's 32 bits.
 fn short(bytes: u64) -> u32 {
     u32::try_from(bytes).expect("the size of an archive is bounded")
 }
