@@ -2,7 +2,7 @@
 
 use hansard_domain::{Action, Content, Refusal};
 
-/// `level`: the feature level in force.
+/// `level` is the cluster's current feature level.
 pub(crate) fn check(level: u64, action: &Action, content: &Content) -> Result<(), Refusal> {
     action.takes().check(content, level)
 }
@@ -20,7 +20,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_have_bounds() {
+    fn message_text_must_be_present_and_within_limit() {
         let send = Action::SendMessage { room: ROOM };
         assert_eq!(check(1, &send, &Content::text("x".repeat(MAX_TEXT_BYTES))), Ok(()));
         assert_eq!(check(1, &send, &Content::text("x".repeat(MAX_TEXT_BYTES + 1))), Err(Refusal::TextTooLong));
@@ -29,7 +29,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_one_line() {
+    fn room_name_must_be_one_printable_line() {
         let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None };
         assert_eq!(check(1, &create, &named("Incident 7")), Ok(()));
         for bad in ["", " ", "two\nlines", "bell\u{7}"] {

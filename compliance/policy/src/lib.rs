@@ -1,8 +1,8 @@
 //! Authorisation: decides who may do what, before anything is proposed.
 //!
-//! The crate is pure: it takes an actor, an action and facts, and returns a [`Permit`] or a refusal. Only this crate
-//! can make a permit, and a command that is proposed without one is meant to be refused. Apply checks the same rules
-//! again, since facts may change between permit and commit.
+//! The crate does no I/O: it takes an actor, an action and facts, and returns a [`Permit`] or a refusal. Only this
+//! crate can create a permit, and a command must have one to be proposed. `apply` checks the same rules again, since
+//! the facts may change between the permit and the commit.
 
 use hansard_domain::level::FIRST;
 use hansard_domain::{Action, Content, Facts, PersonId, Refusal, RuleId, authorize};
@@ -14,18 +14,17 @@ mod operate;
 
 pub use operate::{MetaPermit, decide_meta, look_by_role};
 
-/// Who asks, as the edge has authenticated.
+/// The caller, as authenticated by the router.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Principal {
-    /// The person.
     pub person: PersonId,
-    /// The person is an operator.
+    /// Whether the user is an operator.
     pub operator: bool,
-    /// The token is for keeping people and groups as the company's directory has them.
+    /// Whether the token may provision users and groups from the company's directory.
     pub provision: bool,
 }
 
-/// The proof that policy was asked, and said yes: for this person and this action.
+/// Proof that the policy authorised this action for this user.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Permit {
     actor: PersonId,
@@ -36,44 +35,42 @@ pub struct Permit {
 }
 
 impl Permit {
-    /// Who may.
     pub fn actor(&self) -> PersonId {
         self.actor
     }
 
-    /// What.
     pub fn action(&self) -> &Action {
         &self.action
     }
 
-    /// At which feature level.
+    /// Returns the feature level at which the action was authorised.
     pub fn level(&self) -> u64 {
         self.level
     }
 
-    /// By which version of the rule book; 0 without one.
+    /// Returns the version of the policy that was active, or 0 if there was none.
     pub fn book(&self) -> u64 {
         self.book
     }
 
-    /// By which rule.
+    /// Returns the rule that allowed the action.
     pub fn rule(&self) -> RuleId {
         self.rule
     }
 }
 
-/// Whether `actor` may do this with this content, as the facts stand. The content is judged first: what is malformed is
-/// refused in the same way to everybody, and tells nothing about the room.
+/// Decides whether `actor` may perform `action` with this content, given the facts. The content is checked first, so
+/// that a malformed request gets the same refusal for everyone and reveals nothing about the room.
 pub fn decide(actor: PersonId, action: &Action, content: &Content, facts: &Facts<'_>) -> Result<Permit, Refusal> {
     check(facts.level, actor, action, content)?;
     let rule = authorize(actor, action, facts)?;
     Ok(Permit { actor, action: *action, level: facts.level, book: facts.book, rule })
 }
 
-/// The part of [`decide`] that needs no facts but the feature level in force. What is refused by it must never be
-/// proposed: it is refused for ever, or replicas of other releases could not read it.
+/// The part of [`decide`] that needs only the current feature level. An action that fails this check must never be
+/// proposed: either it is always invalid, or replicas of other releases could not read it.
 pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) -> Result<(), Refusal> {
-    // What the cluster and its workers do by themselves, nobody can ask for.
+    // Only the cluster and its workers perform these actions. No user can request them.
     let kept_to_itself = matches!(
         action,
         Action::RaiseLevel { .. }

@@ -10,7 +10,7 @@ use hansard_domain::{PersonId, Refusal, RuleId};
 
 use crate::Principal;
 
-/// The proof that policy was asked about a meta command, and said yes.
+/// Proof that the policy authorised a `meta` command.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MetaPermit {
     actor: PersonId,
@@ -19,28 +19,26 @@ pub struct MetaPermit {
 }
 
 impl MetaPermit {
-    /// Who may; the system for the cluster itself.
+    /// Returns the authorised user, or [`PersonId::SYSTEM`] for the cluster itself.
     pub fn actor(&self) -> PersonId {
         self.actor
     }
 
-    /// What.
     pub fn action(&self) -> &MetaAction {
         &self.action
     }
 
-    /// What, to be put into a command.
     pub fn into_action(self) -> MetaAction {
         self.action
     }
 
-    /// By which rule.
+    /// Returns the rule that allowed the action.
     pub fn rule(&self) -> RuleId {
         self.rule
     }
 }
 
-/// Whether this may be asked of the meta group: by the cluster itself (`None`), or by a person.
+/// Authorises a `meta` command from a user, or from the cluster itself if `principal` is `None`.
 pub fn decide_meta(principal: Option<&Principal>, action: MetaAction) -> Result<MetaPermit, Refusal> {
     let (actor, rule) = match principal {
         None => (PersonId::SYSTEM, RuleId::ClusterKeepsItself),
@@ -49,8 +47,8 @@ pub fn decide_meta(principal: Option<&Principal>, action: MetaAction) -> Result<
     Ok(MetaPermit { actor, action, rule })
 }
 
-/// A look at what somebody's role shows: no scope is asked for it, and there is no case. Who is a records officer is judged where it is
-/// applied.
+/// Authorises an audited access that rests on the user's role, and needs no scope or case. Whether the user is a
+/// records officer is checked during apply.
 pub fn look_by_role(principal: &Principal, reason: String, what: String) -> MetaPermit {
     let look = AuditAction::Look { case: String::new(), reason, room: None, what };
     let rule = if principal.operator { RuleId::OperatorsOperate } else { RuleId::OfficersKeepRecords };
@@ -59,7 +57,7 @@ pub fn look_by_role(principal: &Principal, reason: String, what: String) -> Meta
 
 fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refusal> {
     match action {
-        // Whoever is logged in may invite somebody who has not come yet.
+        // Any signed-in user may invite a user who has never signed in.
         MetaAction::EnrollPerson { .. } => Ok(RuleId::ClusterKeepsItself),
         MetaAction::RevokeToken { .. }
         | MetaAction::RevokePerson { .. }
@@ -70,7 +68,7 @@ fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refu
             true => Ok(RuleId::OperatorsOperate),
             false => Err(Refusal::NotOperator),
         },
-        // Derived from what operators want, by the cluster alone.
+        // Only the cluster proposes these, to carry out operators' orders.
         MetaAction::Found { .. }
         | MetaAction::RegisterNode(_)
         | MetaAction::RetireNode(_)
@@ -83,7 +81,7 @@ fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refu
         | MetaAction::Restore { .. } => Err(Refusal::NotAllowed),
         MetaAction::Account(action) => may_keep(principal, action),
         MetaAction::Book(action) => may_rule(principal, action),
-        // What is stopped, nodes have counted.
+        // Only nodes block senders, based on their counts.
         MetaAction::Brake(BrakeAction::Stop { .. }) => Err(Refusal::NotAllowed),
         MetaAction::Brake(BrakeAction::Release { .. }) => match principal.operator {
             true => Ok(RuleId::OperatorsOperate),
@@ -92,7 +90,8 @@ fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refu
     }
 }
 
-/// Who approves contacts beside operators, the rule book says, and so the replicas that have it.
+/// Authorises policy and contact actions. The active policy defines who may approve contacts besides operators, so the
+/// replicas check that.
 fn may_rule(principal: &Principal, action: &BookAction) -> Result<RuleId, Refusal> {
     match action {
         BookAction::Propose(_) if !principal.operator => Err(Refusal::NotOperator),
@@ -102,7 +101,8 @@ fn may_rule(principal: &Principal, action: &BookAction) -> Result<RuleId, Refusa
     }
 }
 
-/// What depends on whom an account or a credential belongs to is judged where it is applied, by the rule that is given here.
+/// Authorises account actions. Conditions on who owns an account or credential are checked during apply, under the rule
+/// returned here.
 fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Refusal> {
     let own = |person: PersonId| person == principal.person;
     let operate = match principal.operator {
@@ -145,7 +145,7 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
         }
         AccountAction::EndCredential(_) => operate.or(Ok(RuleId::PeopleKeepAccounts)),
         AccountAction::AcceptInvitation { person, .. } if own(*person) => Ok(RuleId::InvitedEnter),
-        // Who is a records officer, and which acts are theirs, is judged where it is applied.
+        // Whether the user is a records officer, and may decide this approval request, is checked during apply.
         AccountAction::AskAct(deed) if deed.is_of_record() => operate.or(Ok(RuleId::OfficersKeepRecords)),
         AccountAction::AskAct(deed) if deed.is_of_directory() => provision,
         AccountAction::AskAct(_) => operate,
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn only_operators_operate_and_nobody_plays_the_cluster() {
+    fn cluster_commands_need_operator_or_cluster_itself() {
         let (plain, operator) = (principal(false, false), principal(true, false));
         let decommission = MetaAction::DecommissionNode(7);
         assert_eq!(decide_meta(Some(&plain), decommission.clone()), Err(Refusal::NotOperator));
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn who_may_keep_which_accounts() {
+    fn account_actions_are_authorised_by_role() {
         let change = |person| AccountAction::ChangeAccount { person, revision: 0, changes: Attributes::default() };
         let token = |scopes: &str| AccountAction::MakeCredential {
             id: CredentialId::default(),

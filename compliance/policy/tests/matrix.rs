@@ -1,5 +1,5 @@
-//! The access matrix, as a text file that people review: `matrix.txt`. With HANSARD_BLESS=1 the file is written anew.
-//! What changes in it changes at a new feature level: see `docs/integrate/compatibility.md`.
+//! Compares the access matrix with the reviewed text file `matrix.txt`. With `HANSARD_BLESS=1`, rewrites the file.
+//! Changing the matrix requires a new feature level: see `docs/integrate/compatibility.md`.
 
 // Promise roles-are-enforced.
 
@@ -174,14 +174,14 @@ fn matrix() -> String {
     ];
     for (state, room) in &rooms {
         for (name, action, content, facts) in actions() {
-            writeln!(text, "\n{state} room, {name}").expect("strings take all");
+            writeln!(text, "\n{state} room, {name}").expect("writing to a string cannot fail");
             for (role, actor) in actors() {
                 let facts = Facts { level: NEWEST, room: room.as_ref(), actor: actor.as_ref(), ..facts };
                 let answer = match decide(ACTOR, &action, &content, &facts) {
                     Ok(permit) => format!("yes  {:?}", permit.rule()),
                     Err(refusal) => format!("no   {}", refusal.reason()),
                 };
-                writeln!(text, "  {role:<9} {answer}").expect("strings take all");
+                writeln!(text, "  {role:<9} {answer}").expect("writing to a string cannot fail");
             }
         }
     }
@@ -189,7 +189,7 @@ fn matrix() -> String {
 }
 
 #[test]
-fn the_matrix_is_the_reviewed_one() {
+fn access_matrix_matches_reviewed_file() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/matrix.txt");
     let found = matrix();
     if std::env::var_os("HANSARD_BLESS").is_some() {
@@ -199,13 +199,13 @@ fn the_matrix_is_the_reviewed_one() {
     for (line, (found, reviewed)) in found.lines().zip(reviewed.lines()).enumerate() {
         assert_eq!(found, reviewed, "tests/matrix.txt, line {}", line + 1);
     }
-    assert_eq!(found.len(), reviewed.len(), "tests/matrix.txt has other lines");
+    assert_eq!(found.len(), reviewed.len(), "tests/matrix.txt has a different length");
 }
 
 #[test]
-fn every_action_in_a_room_is_in_the_matrix() {
+fn matrix_covers_every_room_action() {
     let listed: Vec<u16> = actions().iter().map(|(_, action, ..)| action.number()).collect();
-    // Creating a room is asked of none.
+    // Skip room creation, which has no existing room to check.
     let wanted = Action::EXAMPLES.iter().filter(|action| action.place().is_some() && action.visibility().is_none());
     for action in wanted {
         assert!(listed.contains(&action.number()), "{action:?}");
@@ -213,7 +213,7 @@ fn every_action_in_a_room_is_in_the_matrix() {
 }
 
 #[test]
-fn what_a_later_level_brought_is_refused_to_everybody_before_it() {
+fn action_is_refused_below_its_feature_level() {
     let member = member(Role::Owner, true, false);
     let room = room(Visibility::Private, true);
     let (name, react, content, facts) = actions().swap_remove(7);
@@ -226,7 +226,7 @@ fn what_a_later_level_brought_is_refused_to_everybody_before_it() {
 }
 
 #[test]
-fn the_system_needs_no_permit_and_gets_none() {
+fn system_actor_is_never_given_permit() {
     let create = Action::CreateRoom { room: ROOM, visibility: Visibility::Public, peer: None };
     let content = Content { name: Some("room".into()), ..Content::default() };
     assert!(decide(PersonId::SYSTEM, &create, &content, &Facts::default()).is_err());

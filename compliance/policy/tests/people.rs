@@ -1,5 +1,5 @@
-//! Who may do what with whom by a rule book, as a text file that people review: `matrix_people.txt`. With HANSARD_BLESS=1 the file is
-//! written anew. The books of `docs/administer/policy-file.md` load.
+//! Compares what a policy allows between pairs of users with the reviewed text file `matrix_people.txt`. With
+//! `HANSARD_BLESS=1`, rewrites the file. Also checks that the policies in `docs/administer/policy-file.md` load.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -17,7 +17,7 @@ const ROOM: RoomId = RoomId::from_bytes([1; 16]);
 const ACTOR: PersonId = PersonId::from_bytes([2; 16]);
 const OTHER: PersonId = PersonId::from_bytes([3; 16]);
 
-/// Walls, contacts and zones together.
+/// A policy that combines information barriers, contacts and zones.
 const BOOK: &str = r#"
 [segments.research]
 groups = ["research"]
@@ -37,7 +37,7 @@ between = ["research"]
 and = ["sales"]
 
 [[contacts]]
-name = "traders talk with contacts"
+name = "traders need contacts"
 between = ["traders"]
 and = ["everybody"]
 
@@ -47,7 +47,7 @@ between = ["support"]
 and = ["outside"]
 "#;
 
-/// An id that a name always has.
+/// Derives a stable id from a name.
 fn id(name: &str) -> [u8; 16] {
     let mut id = [0x20; 16];
     name.bytes().enumerate().for_each(|(at, byte)| id[at % 16] = u8::wrapping_mul(id[at % 16], 31).wrapping_add(byte));
@@ -102,7 +102,7 @@ fn matrix(book: &Book) -> String {
     let (private, public) = (room(Visibility::Private), room(Visibility::Public));
     for (who, own) in people(book) {
         for (whom, theirs) in people(book).into_iter().filter(|(whom, _)| *whom != who) {
-            writeln!(text, "\n{who}, {whom}").expect("strings take all");
+            writeln!(text, "\n{who}, {whom}").expect("writing to a string cannot fail");
             for contact in [false, true] {
                 let meeting = book.may_meet(own, theirs, contact).meeting;
                 if contact && meeting == book.may_meet(own, theirs, false).meeting {
@@ -116,7 +116,7 @@ fn matrix(book: &Book) -> String {
                     ("invite", answer(&invite, &none, meeting, Some(&private), Some(&owner))),
                     ("find by name", if meeting.bars() { "no   PERSON_UNKNOWN" } else { "yes" }.to_owned()),
                 ] {
-                    writeln!(text, "  {:<24} {said}", format!("{what}{as_contact}")).expect("strings take all");
+                    writeln!(text, "  {:<24} {said}", format!("{what}{as_contact}")).expect("writing to a string cannot fail");
                 }
             }
             let joins = match book.may_meet(own, theirs, false).meeting {
@@ -130,10 +130,10 @@ fn matrix(book: &Book) -> String {
                 let Ok(leaves) = who_leaves(book, people, |_| Ok::<_, std::convert::Infallible>(contact));
                 if leaves.is_empty() { "yes" } else { "no   who came later is removed" }
             };
-            writeln!(text, "  {:<24} {join}", "join their public room").expect("strings take all");
-            writeln!(text, "  {:<24} {}", "stay in one room", stay(false)).expect("strings take all");
+            writeln!(text, "  {:<24} {join}", "join their public room").expect("writing to a string cannot fail");
+            writeln!(text, "  {:<24} {}", "stay in one room", stay(false)).expect("writing to a string cannot fail");
             if stay(true) != stay(false) {
-                writeln!(text, "  {:<24} {}", "stay in one room, contact", stay(true)).expect("strings take all");
+                writeln!(text, "  {:<24} {}", "stay in one room, contact", stay(true)).expect("writing to a string cannot fail");
             }
         }
     }
@@ -142,7 +142,7 @@ fn matrix(book: &Book) -> String {
 
 // Promise walls-hold.
 #[test]
-fn who_may_do_what_with_whom_is_as_reviewed() {
+fn user_pair_matrix_matches_reviewed_file() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/matrix_people.txt");
     let found = matrix(&load(BOOK));
     if std::env::var_os("HANSARD_BLESS").is_some() {
@@ -152,17 +152,17 @@ fn who_may_do_what_with_whom_is_as_reviewed() {
     for (line, (found, reviewed)) in found.lines().zip(reviewed.lines()).enumerate() {
         assert_eq!(found, reviewed, "tests/matrix_people.txt, line {}", line + 1);
     }
-    assert_eq!(found.len(), reviewed.len(), "tests/matrix_people.txt has other lines");
+    assert_eq!(found.len(), reviewed.len(), "tests/matrix_people.txt has a different length");
 }
 
-// Promise manual-works: The manual's rule books load, and errors name line and key.
+// Promise manual-works: The manual's example policies load, and errors give the line and key.
 #[test]
-fn the_books_of_the_manual_load_and_each_has_rules() {
+fn manual_policies_load_and_cover_every_rule_kind() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/administer/policy-file.md");
     let page = std::fs::read_to_string(path).expect("the page");
     let books: Vec<Book> =
         page.split("```toml\n").skip(1).map(|rest| load(rest.split("```").next().unwrap())).collect();
-    assert!(books.len() >= 2, "a small company's and a bank's");
+    assert!(books.len() >= 2, "the manual has policies for a small company and a bank");
     let effects = books.iter().flat_map(|book| &book.chapters().rules).map(|rule| rule.effect as u8);
     assert_eq!(effects.collect::<BTreeSet<u8>>(), BTreeSet::from([1, 2, 3]), "each kind of rule has an example");
 }

@@ -1,4 +1,4 @@
-//! The `[[content]]` and `[[review]]` sections of a rule book: rules about message texts.
+//! The `[[content]]` and `[[review]]` sections of a policy file: rules about message texts.
 
 use std::fmt::Write;
 
@@ -9,7 +9,7 @@ use toml::Spanned;
 
 use super::text::{Draft, Name, TextError, list, quoted};
 
-/// A rule about texts. Sides that are not said are everybody.
+/// A `[[content]]` section. An omitted side matches all users.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Texts {
@@ -73,7 +73,7 @@ impl From<Reply> for ContentAction {
     }
 }
 
-/// How much reviewers see of what a segment or a zone writes.
+/// A `[[review]]` section: the percentage of a segment's or zone's messages that is sampled for review.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Reviews {
@@ -82,7 +82,7 @@ pub(super) struct Reviews {
 }
 
 impl Draft {
-    /// A rule about texts, whose patterns and kinds of numbers can be looked for.
+    /// Converts a `[[content]]` section into a rule, validating its words, patterns and number kinds.
     pub(super) fn content_rule(&self, texts: &Texts) -> Result<ContentRule, TextError> {
         let plain = |list: &[Name]| list.iter().map(|one| one.get_ref().clone()).collect::<Vec<_>>();
         if texts.numbers.is_empty() && texts.words.is_empty() && texts.patterns.is_empty() {
@@ -120,7 +120,7 @@ impl Draft {
         })
     }
 
-    /// How much reviewers see of whom.
+    /// Converts a `[[review]]` section into a review share.
     pub(super) fn share(&self, Reviews { group, share }: &Reviews) -> Result<Share, TextError> {
         let percent = u8::try_from(*share.get_ref()).ok().filter(|percent| (1..=100).contains(percent));
         let percent =
@@ -129,7 +129,7 @@ impl Draft {
     }
 }
 
-/// A rule as a file has it. `names`: how a side is written.
+/// Formats a rule as a `[[content]]` section. `names` formats one side of the rule.
 pub(super) fn rule(rule: &ContentRule, names: impl Fn(Segments) -> String) -> String {
     let [one, other] = rule.between.map(names);
     let mut out = format!("\n[[content]]\nname = {}\nbetween = {one}\nand = {other}", quoted(&rule.name));
@@ -149,7 +149,7 @@ pub(super) fn rule(rule: &ContentRule, names: impl Fn(Segments) -> String) -> St
     out
 }
 
-/// A share as a file has it: each speaks of one group.
+/// Formats a review share as a `[[review]]` section. Each share applies to one group.
 pub(super) fn share(share: &Share, names: impl Fn(Segments) -> String) -> String {
     let group = names(share.of);
     format!("\n[[review]]\ngroup = {}\nshare = {}", group.trim_matches(['[', ']']), share.percent)

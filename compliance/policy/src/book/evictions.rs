@@ -1,4 +1,4 @@
-//! Decides which members must leave a room when the rule book keeps some of them apart.
+//! Decides which members must leave a room when the policy forbids some of them to communicate.
 
 use hansard_domain::meta::book::{Book, Segments, Zone};
 use hansard_domain::{Meeting, PersonId, Role};
@@ -6,21 +6,22 @@ use hansard_domain::{Meeting, PersonId, Role};
 /// A member of a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Present {
-    /// Who.
     pub person: PersonId,
-    /// The role.
     pub role: Role,
-    /// The entry that made the person a member.
+    /// The seq at which the user became a member.
     pub since: u64,
-    /// Where the person belongs.
+    /// The user's segments and zone.
     pub segments: Segments,
 }
 
-/// Who may not stay. Owners stay before members, members before guests, and then whoever came first; so a room keeps an owner. `approved`:
-/// whether two of them are contacts, which counts in books by which approvals hold in rooms.
+/// Returns the members who must leave a room.
+///
+/// Owners have priority over members, members over guests, and earlier members over later ones, so a room keeps an
+/// owner. `approved` reports whether two users are contacts, which matters if the policy requires contact approval in
+/// rooms.
 ///
 /// # Errors
-/// Those of `approved`.
+/// Returns any error from `approved`.
 pub fn who_leaves<E>(
     book: &Book,
     mut people: Vec<Present>,
@@ -32,7 +33,7 @@ pub fn who_leaves<E>(
         return Ok(Vec::new());
     }
     people.sort_unstable_by_key(|one| (one.role, one.since, one.person));
-    // Large rooms have few kinds of people.
+    // Group the members by segments, since even large rooms have few distinct combinations.
     let (mut stay, mut leave) = (Vec::<(Segments, Vec<PersonId>)>::new(), Vec::new());
     for Present { person, segments, .. } in people {
         let mut may_stay = true;
@@ -64,8 +65,8 @@ fn all_of<E>(people: &[PersonId], mut holds: impl FnMut(PersonId) -> Result<bool
     Ok(true)
 }
 
-/// Whether a stranger finds a public room, and may enter it. `room`: where those in it belong, all together. People from outside find
-/// none: they are invited.
+/// Whether a non-member can discover and join a public room. `room` is the union of its members' segments. External
+/// users never can; they must be invited.
 pub fn finds_public(book: &Book, who: Segments, room: Segments) -> bool {
     !who.has(Zone::Outside) && !book.walled_from(who).meets(room)
 }
@@ -78,7 +79,7 @@ mod tests {
 
     // Promise walls-hold.
     #[test]
-    fn owners_and_those_who_came_first_stay() {
+    fn barrier_keeps_owners_and_earlier_members() {
         let segment = |name: &str| Segment { name: name.into(), ..Segment::default() };
         let between = [Segments::of(0), Segments::of(1)];
         let rules = vec![Rule { name: "wall".into(), effect: Effect::Wall, between, note: String::new() }];
@@ -108,10 +109,10 @@ mod tests {
         assert_eq!(leaves(&Book::default(), people), []);
     }
 
-    // Promise walls-hold: Whoever needs an approval to talk needs it in rooms too, and reads nothing of the time before
-    // they came.
+    // Promise walls-hold: A user who needs contact approval also needs it in rooms, and cannot read messages from
+    // before they joined.
     #[test]
-    fn whoever_needs_an_approval_leaves_without_one() {
+    fn member_without_required_contact_approval_is_evicted() {
         let zone = Segments::zone;
         let rule = |effect, between| Rule { name: "rule".into(), effect, between, note: String::new() };
         let rules = vec![

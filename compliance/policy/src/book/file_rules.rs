@@ -1,4 +1,4 @@
-//! The `[[files]]` section of a rule book: rules that keep files out of rooms.
+//! The `[[files]]` sections of a policy file: rules that block attachments.
 
 use std::fmt::Write;
 
@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::text::{Draft, Name, TextError, list, quoted};
 
-/// A MB, as people count them.
+/// A decimal megabyte.
 const MB: u64 = 1_000_000;
 
 #[derive(Debug, Deserialize)]
@@ -26,7 +26,7 @@ pub(super) struct Entry {
     note: String,
 }
 
-/// The rules that entries stand for. Whom one does not name, it means everybody.
+/// Converts `[[files]]` sections into rules. An omitted side matches all users.
 pub(super) fn rules(draft: &Draft, entries: &[Entry]) -> Result<Vec<FileRule>, TextError> {
     let rule = |entry: &Entry| {
         if let Some(wrong) = entry.types.iter().find(|wanted| !is_type(&wanted.get_ref().to_lowercase())) {
@@ -46,7 +46,7 @@ pub(super) fn rules(draft: &Draft, entries: &[Entry]) -> Result<Vec<FileRule>, T
     entries.iter().map(rule).collect()
 }
 
-/// The entries of rules, as a file has them.
+/// Formats rules as `[[files]]` sections.
 pub(super) fn write(rules: &[FileRule], names: impl Fn(Segments) -> String, out: &mut String) {
     for FileRule { name, from, to, types, over_bytes, note } in rules {
         let (name, from, to, types) = (quoted(name), names(*from), names(*to), list(types.iter()));

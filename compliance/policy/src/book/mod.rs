@@ -1,4 +1,4 @@
-//! The rule book in the form that people write, and its consequences for rooms.
+//! The policy file, and the policy's effect on rooms and messages.
 
 mod content_rules;
 mod evictions;

@@ -1,5 +1,5 @@
-//! Screens texts against the rule book's content rules. It runs before a proposal, and when a book is rehearsed on the
-//! record. Replicas never run it, so that different versions of a library cannot make them diverge.
+//! Screens texts against the policy's content rules. Screening runs before a proposal, and in a policy dry run over the
+//! audit log. Replicas never run it, so that different library versions cannot make them diverge.
 
 use hansard_dlp::{Finder, Number, Sought, SoughtError};
 use hansard_domain::limits::MAX_FOUND_RULES_BYTES;
@@ -7,7 +7,7 @@ use hansard_domain::matching::forms;
 use hansard_domain::meta::book::{Book, ContentAction, ContentRule, Segments, Share};
 use hansard_domain::{Action, Content};
 
-/// The content rules and review shares of a book, compiled for matching.
+/// A policy's content rules and review shares, compiled for matching.
 #[derive(Debug)]
 pub struct Screen {
     /// `None` if the rules could not be compiled.
@@ -16,22 +16,22 @@ pub struct Screen {
     shares: Vec<(Share, String)>,
 }
 
-/// What the book says of a text in which something was found.
+/// The outcome for a text that matched at least one content rule.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ScreenMatch {
-    /// What is to happen.
+    /// The action to take.
     pub answer: ContentAction,
-    /// What the writer is told; may be empty.
+    /// The note shown to the sender. May be empty.
     pub note: String,
-    /// The names of all rules that have found something, a line each.
+    /// The names of all matching rules, one per line.
     pub rules: String,
 }
 
 impl Screen {
-    /// Makes a book's rules ready; none if it says nothing of texts.
+    /// Compiles a policy's content rules. Returns `None` if it has neither content rules nor review shares.
     ///
     /// # Errors
-    /// What can't be looked for.
+    /// Fails if a rule cannot be compiled.
     pub fn new(book: &Book) -> Result<Option<Self>, SoughtError> {
         let rules = &book.chapters().content;
         if rules.is_empty() && book.chapters().shares.is_empty() {
@@ -48,8 +48,8 @@ impl Screen {
         Ok(Some(Self::with(book, Some(finder))))
     }
 
-    /// Stands in for rules that [`Screen::new`] cannot compile, so that nothing passes unscreened: each of them answers
-    /// every text between those whom it is for.
+    /// The fallback for rules that [`Screen::new`] cannot compile. Every rule then matches every text between the users
+    /// it applies to, so that nothing passes unscreened.
     pub fn failing_closed(book: &Book) -> Self {
         let mut screen = Self::with(book, None);
         for rule in &mut screen.rules {
@@ -68,7 +68,8 @@ impl Screen {
         Self { finder, shares: shares.collect(), rules: book.chapters().content.clone() }
     }
 
-    /// Whether an action brings a text before others that is to be looked at. Who takes something away says nothing new.
+    /// Whether an action shows user-written text to others, and must be screened. Withdrawing something adds no new
+    /// text.
     pub fn looks_at(action: &Action) -> bool {
         matches!(
             action,
@@ -87,7 +88,8 @@ impl Screen {
         )
     }
 
-    /// Whether whoever wrote it can answer a question about it, and a reviewer say it later. All else passes or does not.
+    /// Whether an action can wait for the sender's confirmation or a reviewer's release. Other actions pass or fail
+    /// immediately.
     pub fn can_wait(action: &Action) -> bool {
         Self::looks_at(action)
             && !matches!(
@@ -96,7 +98,8 @@ impl Screen {
             )
     }
 
-    /// Whether readers may be others than those who are in the room now: names and topics are shown to whoever comes later.
+    /// Whether an action's text may be read by users who are not in the room now. For example, later members see names
+    /// and topics.
     pub fn is_for_anybody(action: &Action) -> bool {
         matches!(
             action,
@@ -104,7 +107,7 @@ impl Screen {
         )
     }
 
-    /// The rules that find something, by their places; mostly none.
+    /// Returns the indexes of the rules that match the content.
     pub fn find(&self, content: &Content) -> Vec<usize> {
         let mut found = Vec::new();
         let files = content.attached();
@@ -119,11 +122,11 @@ impl Screen {
         found
     }
 
-    /// What is to happen with what `writer` writes to `readers`, of which these rules have found something.
+    /// Decides the outcome for a text from `writer` to `readers` that matched the rules in `found`.
     pub fn judge(&self, found: &[usize], writer: Segments, readers: Segments) -> Option<ScreenMatch> {
         let mut concerned: Vec<&ContentRule> = found.iter().map(|place| &self.rules[*place]).collect();
         concerned.retain(|rule| rule.is_between(writer, readers));
-        // The first of the strongest speaks to the writer.
+        // The first of the strictest rules provides the action and the note.
         let first = concerned.iter().rev().max_by_key(|rule| rule.answer)?;
         let mut rules = String::new();
         for rule in &concerned {
@@ -135,12 +138,12 @@ impl Screen {
         Some(ScreenMatch { answer: first.answer, note: first.note.clone(), rules })
     }
 
-    /// Whether reviewers are to see some of what people write, whatever it says.
+    /// Whether the policy samples some messages for review, regardless of their content.
     pub fn draws(&self) -> bool {
         !self.shares.is_empty()
     }
 
-    /// By which share a message of this writer is drawn, if it is. `dice`: any number, each as likely as the others.
+    /// Returns the name of the review share that samples this message, if any. `random` must be uniformly distributed.
     pub fn draw(&self, writer: Segments, dice: u64) -> Option<&str> {
         let drawn = |(share, _): &&(Share, String)| share.of.meets(writer) && dice % 100 < u64::from(share.percent);
         self.shares.iter().find(drawn).map(|(_, name)| name.as_str())
@@ -174,12 +177,12 @@ mod tests {
         let segments = vec![Segment { name: "traders".into(), ..Segment::default() }];
         let shares = vec![Share { of: Segments::of(0), percent: 5 }];
         let book = Book::new(Chapters { content, segments, shares, ..Chapters::default() }).expect("a policy");
-        Screen::new(&book).expect("rules").expect("it has some")
+        Screen::new(&book).expect("rules").expect("the policy has content rules")
     }
 
     // Promise content-is-judged-first.
     #[test]
-    fn the_strongest_answer_counts_among_rules_for_those_who_read_it() {
+    fn strictest_applicable_rule_decides_action() {
         let screen = screen();
         let found = screen.find(&Content::text("a secret"));
         let inside = screen.judge(&found, INSIDE, INSIDE).expect("a rule");
@@ -195,9 +198,10 @@ mod tests {
         assert_eq!(screen.find(&topic), [0, 1, 2]);
     }
 
-    // Promise content-is-judged-first: Rules that a release cannot compile let nothing pass that they are for.
+    // Promise content-is-judged-first: If a release cannot compile the rules, no text that they apply to passes
+    // unscreened.
     #[test]
-    fn rules_that_cannot_be_compiled_answer_every_text() {
+    fn uncompilable_rules_match_every_text() {
         let (patterns, between) = (vec!["(".to_owned()], [INSIDE, OUTSIDE]);
         let rule =
             ContentRule { name: "odd".into(), patterns, between, answer: ContentAction::Refuse, ..Default::default() };
@@ -210,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_is_drawn_of_those_whom_it_names() {
+    fn review_share_samples_only_its_segment() {
         let screen = screen();
         let drawn = |writer| (0..1_000).filter_map(|dice| screen.draw(writer, dice)).collect::<Vec<_>>();
         assert_eq!(drawn(Segments::of(0)), ["5 % of traders"; 50]);

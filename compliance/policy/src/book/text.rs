@@ -1,4 +1,4 @@
-//! The rule book as a TOML file, in which groups, people and segments have names.
+//! The policy as a TOML file, which refers to groups, users and segments by name.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -12,7 +12,7 @@ use toml::Spanned;
 use super::content_rules::{self, Reviews, Texts};
 use super::file_rules;
 
-/// Everybody, whatever their zone.
+/// The name that matches all users, in any zone.
 const EVERYBODY: &str = "everybody";
 
 pub(super) type Name = Spanned<String>;
@@ -70,19 +70,19 @@ struct Entry {
     note: String,
 }
 
-/// What is wrong with a file, and where.
+/// An error in a policy file, with its location.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("line {line}, `{key}`: {why}")]
 pub struct TextError {
-    /// The line, from 1 on.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// The key that stands there.
+    /// The TOML key at that line.
     pub key: String,
-    /// What is wrong, and what to write instead.
+    /// The problem, and how to fix it.
     pub why: String,
 }
 
-/// A rule book that was read, whose groups and people are still to be found.
+/// A parsed policy file whose group and user names are not resolved yet.
 #[derive(Debug)]
 pub struct Draft {
     file: File,
@@ -90,29 +90,29 @@ pub struct Draft {
 }
 
 impl Draft {
-    /// Reads a file.
+    /// Parses a policy file.
     ///
     /// # Errors
-    /// The first thing that is wrong.
+    /// Returns the first error in the file.
     pub fn read(text: &str) -> Result<Self, TextError> {
         let wrong = |error: toml::de::Error| at(text, error.span().map_or(0, |span| span.start), error.message());
         Ok(Self { file: toml::from_str(text).map_err(wrong)?, text: text.to_owned() })
     }
 
-    /// The groups that it names.
+    /// Returns the group names used in the file.
     pub fn groups(&self) -> impl Iterator<Item = &str> {
         self.file.segments.values().flat_map(|members| &members.groups).map(|name| name.get_ref().as_str())
     }
 
-    /// The people whom it names.
+    /// Returns the user names used in the file.
     pub fn people(&self) -> impl Iterator<Item = &str> {
         self.file.segments.values().flat_map(|members| &members.people).map(|name| name.get_ref().as_str())
     }
 
-    /// The book, once it is known who is meant.
+    /// Builds the policy, using `group` and `person` to resolve names.
     ///
     /// # Errors
-    /// The first name that nobody has, or what else makes no sense.
+    /// Fails on the first unknown name or invalid rule.
     pub fn book(
         &self,
         group: impl Fn(&str) -> Option<GroupId>,
@@ -164,7 +164,7 @@ impl Draft {
         names.iter().map(|name| find(name.get_ref()).ok_or_else(|| self.wrong(name, why))).collect()
     }
 
-    /// The segments and zones with these names.
+    /// Resolves a list of segment and zone names.
     pub(super) fn side(&self, names: &[Name]) -> Result<Segments, TextError> {
         let mut side = Segments::NONE;
         for name in names {
@@ -174,7 +174,7 @@ impl Draft {
         Ok(side)
     }
 
-    /// Who is meant by a name, in whatever case it is written. Of names that differ in that alone the exact one counts.
+    /// Resolves a segment or zone name, ignoring case. If several names differ only in case, the exact match wins.
     fn segments_named(&self, name: &str) -> Option<Segments> {
         let segment = |fits: &dyn Fn(&String) -> bool| {
             self.file.segments.keys().take(MAX_SEGMENTS).position(fits).map(Segments::of)
@@ -186,7 +186,7 @@ impl Draft {
             .or_else(|| segment(&|known| known.to_lowercase() == small))
     }
 
-    /// The segments and zones with these names; everybody, if nobody is named.
+    /// Resolves a list of segment and zone names. An empty list means all users.
     pub(super) fn side_or_all(&self, names: &[Name]) -> Result<Segments, TextError> {
         if names.is_empty() { Ok(Segments::EVERYBODY) } else { self.side(names) }
     }
@@ -201,18 +201,18 @@ impl Draft {
     }
 }
 
-/// An error at a byte of the text.
+/// Creates an error located at a byte offset of the text.
 fn at(text: &str, start: usize, why: &str) -> TextError {
     let before = text.get(..start).unwrap_or_default();
     let line = before.matches('\n').count();
-    // A list may go over several lines: its key stands on the last one that has any.
+    // A list may span several lines, so use the key of the last line that has a key.
     let keyed =
         text.lines().take(line + 1).filter(|line| !line.trim_start().starts_with('#') && line.contains(['=', '[']));
     let key = keyed.last().and_then(|line| line.split('=').next()).unwrap_or_default();
     TextError { line: line + 1, key: key.trim().trim_matches(['[', ']']).to_owned(), why: why.trim().to_owned() }
 }
 
-/// A book as a file that [`Draft::read`] takes. `group` and `person` say what people call them now.
+/// Formats a policy as a file that [`Draft::read`] accepts. `group` and `person` return the current name for an id.
 pub fn write(book: &Book, group: impl Fn(GroupId) -> String, person: impl Fn(PersonId) -> String) -> String {
     let Chapters { segments, rules, approvers, contact_days, common_rooms, files, content, shares, .. } =
         book.chapters();
@@ -263,7 +263,7 @@ pub(super) fn list(items: impl Iterator<Item = impl AsRef<str>>) -> String {
     format!("[{}]", items.map(|item| quoted(item.as_ref())).collect::<Vec<_>>().join(", "))
 }
 
-/// A string of TOML.
+/// Formats a TOML string literal.
 pub(super) fn quoted(text: &str) -> String {
     let mut out = String::from("\"");
     for letter in text.chars() {
@@ -351,10 +351,10 @@ over_mb = 5
     }
 
     #[test]
-    fn a_book_is_read_and_written_as_people_do() {
+    fn policy_file_round_trips() {
         let draft = Draft::read(TEXT).expect("a policy");
         assert_eq!((draft.groups().collect::<Vec<_>>(), draft.people().count()), (vec!["Research", "Sales"], 1));
-        let book = draft.book(group, person).expect("all are there");
+        let book = draft.book(group, person).expect("all names resolve");
         let chapters = book.chapters();
         assert_eq!((chapters.rules[0].effect, &chapters.rules[0].note[..]), (Effect::Wall, "Ask \"compliance\""));
         assert_eq!(chapters.rules[0].between, [Segments::of(0), Segments::of(1).and(Segments::zone(Zone::Outside))]);
@@ -370,7 +370,7 @@ over_mb = 5
     }
 
     #[test]
-    fn names_are_read_in_whatever_case() {
+    fn names_are_case_insensitive() {
         let read = |text: &str| Draft::read(text).and_then(|draft| draft.book(group, person)).expect("a policy");
         let mut shouted = TEXT.to_owned();
         for name in ["research", "outside", "everybody", "card", "ask", "video/*"] {
@@ -382,7 +382,7 @@ over_mb = 5
     }
 
     #[test]
-    fn who_alone_talks_to_customers_is_said_in_a_line() {
+    fn only_listed_segments_message_external_users_without_approval() {
         let text = "outside_talks_to = [\"sales\"]\n[segments.sales]\ngroups = [\"Sales\"]\n";
         let book =
             Draft::read(text).and_then(|draft| draft.book(|_| Some(GroupId::default()), |_| None)).expect("a policy");
@@ -393,7 +393,7 @@ over_mb = 5
 
     // Promise manual-works.
     #[test]
-    fn errors_say_line_and_key() {
+    fn errors_report_line_and_key() {
         let why = |text: &str| Draft::read(text).and_then(|draft| draft.book(group, person)).unwrap_err();
         let changed = |from: &str, to: &str| why(&TEXT.replacen(from, to, 1));
         let error = changed("\"Sales\",", "\"Salez\",");

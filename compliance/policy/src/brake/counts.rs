@@ -1,4 +1,4 @@
-//! The cluster-wide counter: for each sender, in how many rooms the same content was sent recently.
+//! The cluster-wide counter of the rooms to which each sender has recently sent the same content.
 
 use std::collections::{HashMap, HashSet};
 
@@ -6,23 +6,24 @@ use hansard_domain::{PersonId, RoomId};
 
 use super::PAUSE_S;
 
-/// People of whom something is counted.
+/// The maximum number of senders tracked.
 const PEOPLE: usize = 16_384;
-/// Things that are counted of one person.
+/// The maximum number of fingerprints tracked per sender.
 const THINGS: usize = 32;
-/// Talks that are remembered, of all together.
+/// The maximum total number of rooms tracked, across all senders.
 const TALKS: usize = 1_000_000;
 
-/// The content has been sent to as many rooms as it may be.
+/// The content has been sent to the maximum number of rooms.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct LimitReached {
-    /// How many these are.
+    /// The number of rooms to which it was sent.
     pub talks: usize,
-    /// Nobody was told so before.
+    /// Whether this is the first time that the limit is reported.
     pub news: bool,
 }
 
-/// Counts the rooms that each person has sent each content to. It is bounded: the oldest counts are dropped first.
+/// Counts the rooms to which each user has sent each content. Memory is bounded: expired counts are dropped first, and
+/// all counts if that is not enough.
 #[derive(Debug, Default)]
 pub struct Counts {
     people: HashMap<PersonId, Vec<ContentCount>>,
@@ -38,10 +39,10 @@ struct ContentCount {
 }
 
 impl Counts {
-    /// Counts one more talk, unless it is enough. `known`: talks in which it is already.
+    /// Counts `room` for a sender's content. `known` lists rooms in which the content has already appeared.
     ///
     /// # Errors
-    /// It is enough.
+    /// Fails if `room` is new, and the content has already reached `max_rooms` rooms.
     pub fn add(
         &mut self,
         person: PersonId,
@@ -82,7 +83,7 @@ impl Counts {
         }
     }
 
-    /// It could not be told that it is enough.
+    /// Marks the limit as not yet reported, after an attempt to report it failed.
     pub fn untold(&mut self, person: PersonId, what: u64) {
         let things = self.people.get_mut(&person).into_iter().flatten();
         things.filter(|thing| thing.what == what).for_each(|thing| thing.told = false);
@@ -98,7 +99,7 @@ impl Counts {
             !things.is_empty()
         });
         if self.people.len() >= PEOPLE || self.talks_now() >= TALKS {
-            // Whoever fills this has only forgotten what others began.
+            // An attacker who fills the table achieves only that the current counts restart.
             self.people.clear();
         }
         self.talks = self.talks_now();
@@ -127,19 +128,19 @@ mod tests {
     }
 
     #[test]
-    fn the_same_comes_to_so_many_talks_and_no_further_until_one_pauses() {
+    fn identical_content_is_blocked_after_room_limit() {
         let mut counts = Counts::default();
         let known = [room(100), room(101)];
         let mut add = |person, what, number, at_s| counts.add(person, what, &known, room(number), 10, at_s);
         let passed = (0..50).filter(|number| add(ANN, 7, *number, *number).is_ok()).count();
-        assert_eq!(passed, 8, "two had it already");
+        assert_eq!(passed, 8, "the two known rooms count towards the limit");
         assert_eq!(add(ANN, 7, 60, 50), Err(LimitReached { talks: 10, news: false }), "already reported");
         assert_eq!((add(ANN, 7, 3, 50), add(ANN, 8, 60, 50), add(BEN, 7, 60, 50)), (Ok(()), Ok(()), Ok(())));
         assert_eq!(add(ANN, 7, 60, 50 + PAUSE_S + 1), Ok(()));
     }
 
     #[test]
-    fn what_is_remembered_is_bounded_and_the_widest_stays() {
+    fn counts_are_bounded_and_keep_most_widespread_content() {
         let mut counts = Counts::default();
         for number in 0..9 {
             counts.add(ANN, 7, &[], room(number), 10, 0).expect("fewer than ten");
@@ -154,7 +155,7 @@ mod tests {
         );
         for number in 0..2 * PEOPLE as u32 {
             let person = PersonId::from_bytes(*room(number + 1).as_bytes());
-            counts.add(person, 7, &[], room(number), 10, 0).expect("the first one");
+            counts.add(person, 7, &[], room(number), 10, 0).expect("a sender's first room is allowed");
         }
         assert!(counts.people.len() <= PEOPLE && counts.talks == counts.talks_now());
     }

@@ -1,47 +1,48 @@
-//! Fingerprints a message, so that repeats are recognised: by the content of its files and by its links, whatever text
-//! surrounds them, or otherwise by its letters.
+//! Fingerprints a message so that repeats are recognised: by its files' content and its links, regardless of the
+//! surrounding text, or otherwise by its letters.
 
 use hansard_domain::Content;
 
-/// Letters below which a text without a link says what everybody says, such as "good morning" or "happy birthday".
+/// The minimum number of letters for fingerprinting a text without links. Shorter texts are common phrases, such as
+/// "good morning" or "happy birthday".
 const EVERYDAY: usize = 24;
-/// Links of a message that are told apart; whoever sends more sends many.
+/// The maximum number of links fingerprinted individually. Messages with more links all share one fingerprint.
 const LINKS: usize = 16;
-/// The first letter of scripts of which one stands for a word or a syllable.
+/// The start of the Unicode ranges in which one character represents a word or a syllable.
 const DENSE: char = '\u{2e80}';
 
 /// The fingerprint of a file, a link or the text of a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Carried {
-    /// By what it is known again.
+    /// The hash that identifies the content.
     pub what: u64,
-    /// The host that it leads to; empty for a text or a file.
+    /// A link's host. Empty for a text or a file.
     pub host: String,
-    /// It does no harm by itself: whoever answers the same to many may do so.
+    /// Whether this is plain text, which is harmless by itself. A user may give the same reply to many others.
     pub is_text: bool,
 }
 
 impl Carried {
-    /// Whatever it is: for those of whom something was stopped.
+    /// The hash that stands for any message. It is counted for senders who have had content blocked.
     pub const ANYTHING: u64 = 0;
-    /// A link, whichever.
+    /// The hash that stands for any link.
     pub const ANY_LINK: u64 = 1;
 
-    /// Whether it is a link.
     pub fn is_link(&self) -> bool {
         !self.host.is_empty()
     }
 }
 
-/// What a message carries, by the canonical bytes of its content; nothing if everybody says it.
+/// Returns the fingerprints of a message, given the canonical bytes of its content. Common short texts have none.
 pub fn carried(content: &[u8]) -> Vec<Carried> {
     let text = Content::text_in(content).unwrap_or_default();
-    // Text alone is what most say; before it are its number and its length.
+    // Most messages have only text, preceded by a field number and a length, and need not be decoded.
     let files = match content.len() > text.len() + 4 {
         true => Content::decode(content).unwrap_or_default().attached(),
         false => Vec::new(),
     };
-    // Where nothing is said besides, the text has their names: those of two pictures may be the same.
+    // A message with only files has their names as its text. Ignore that text, since different pictures may have the
+    // same name.
     let is_named = !files.is_empty() && text.lines().eq(files.iter().map(|file| file.name.as_str()));
     let mut found = if is_named { Vec::new() } else { said(text) };
     for file in &files {
@@ -71,7 +72,7 @@ fn said(text: &str) -> Vec<Carried> {
     found
 }
 
-/// Whether a letter follows a dot, or a slash a colon, as in every link. Most texts end here.
+/// A fast check for `:/`, or a dot followed by a letter or digit, which every link has. Most texts have neither.
 fn may_have_links(text: &str) -> bool {
     text.as_bytes().windows(2).any(|two| match two {
         [b'.', next] => next.is_ascii_alphanumeric() || !next.is_ascii(),
@@ -79,14 +80,15 @@ fn may_have_links(text: &str) -> bool {
     })
 }
 
-/// What no link has in it.
+/// Whether a character delimits a link.
 fn is_around(c: char) -> bool {
     c.is_whitespace()
         || c.is_control()
         || matches!(c, '<' | '>' | '"' | '\'' | '`' | '(' | ')' | '[' | ']' | '{' | '}' | '|' | ',')
 }
 
-/// A link, if a word is one: by its host and path, whatever the case, the query, and how the path is written.
+/// Fingerprints a word if it is a link. Uses only the host and path, ignoring case, the query, and the encoding of the
+/// path.
 fn link(word: &str) -> Option<Carried> {
     let (scheme, rest) = match word.split_once("://") {
         Some((_, rest)) => (true, rest),
@@ -117,13 +119,13 @@ fn link(word: &str) -> Option<Carried> {
     Some(Carried { what: hash.0, host: cut(host), is_text: false })
 }
 
-/// A host's name as far as DNS allows one.
+/// Truncates a host name to the maximum length that DNS allows.
 fn cut(mut host: String) -> String {
     host.truncate(host.floor_char_boundary(hansard_domain::limits::MAX_HOST_BYTES));
     host
 }
 
-/// The bytes of a step of a path, which `%` and two digits may stand for.
+/// Percent-decodes a path segment.
 fn unescaped(step: &str) -> Vec<u8> {
     let (bytes, mut out, mut at) = (step.as_bytes(), Vec::with_capacity(step.len()), 0);
     while let Some(byte) = bytes.get(at) {
@@ -135,7 +137,8 @@ fn unescaped(step: &str) -> Vec<u8> {
     out
 }
 
-/// The letters and digits of a text, whatever their case and what stands between them; none if they are few.
+/// Fingerprints the letters and digits of a text, ignoring case and all other characters. Returns `None` if there are
+/// too few.
 fn letters(text: &str) -> Option<Carried> {
     let (mut hash, mut count) = (Hash::default(), 0);
     if text.is_ascii() {
@@ -152,7 +155,8 @@ fn letters(text: &str) -> Option<Carried> {
     (count >= EVERYDAY).then_some(Carried { what: hash.0, host: String::new(), is_text: true })
 }
 
-/// FNV-1a: the same on all nodes, whatever their release. Who finds two texts of one hash has counted too many against themselves.
+/// FNV-1a, which is stable across nodes and releases. A deliberate collision only makes its sender reach the limit
+/// sooner.
 struct Hash(u64);
 
 impl Default for Hash {
@@ -191,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_link_is_the_same_whatever_stands_around_it_and_in_its_query() {
+    fn link_fingerprint_ignores_surrounding_text_and_query() {
         let link = carried("Look at https://evil.example/get/it?for=bob");
         assert_eq!((link.len(), &link[0].host[..]), (1, "evil.example"));
         for same in [
@@ -214,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn a_text_is_the_same_by_its_letters_and_what_everybody_says_is_nothing() {
+    fn text_fingerprint_uses_letters_and_skips_short_phrases() {
         let text = whats("Send me your password, the office needs it");
         assert_eq!(text.len(), 1);
         assert_eq!(whats("SEND me your pass-word... the office needs it!!"), text);
@@ -233,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_the_same_by_what_it_holds_whoever_calls_it_what_and_a_name_alone_is_nothing() {
+    fn file_fingerprint_depends_on_content_not_name() {
         let with = |text: &str, files: &[(u8, &str)]| {
             let file = |(at, (holds, name)): (usize, &(u8, &str))| File {
                 id: FileId::from_bytes([at as u8; 16]),

@@ -1,9 +1,9 @@
-//! The brake: detects that one account suddenly sends the same content to many rooms.
+//! The spam throttle: detects an account that suddenly sends the same content to many rooms.
 //!
-//! Each node watches who writes in which room ([`Watch`]). Most people write in one room at a time, and nothing more is
-//! checked for them. If a person writes in others too, their messages are fingerprinted and compared ([`carried`]).
-//! Once the same content has appeared in a few rooms, the node asks the one counter for the whole cluster ([`Counts`]),
-//! which decides when the limit is reached. All times are in seconds, by the clock of the node that counts.
+//! Each node tracks who writes in which room ([`Watch`]). Most users write in one room at a time, and need no further
+//! checks. If a user writes in other rooms too, their messages are fingerprinted and compared ([`carried`]). Once the
+//! same content has appeared in a few rooms, the node consults the single cluster-wide counter ([`Counts`]), which
+//! decides when the limit is reached. All times are in seconds, by the clock of the counting node.
 
 mod counts;
 mod fingerprint;
@@ -13,19 +13,23 @@ pub use counts::{Counts, LimitReached};
 pub use fingerprint::{Carried, carried};
 pub use watch::{BrakeDecision, CountRequest, Watch};
 
-/// In how many talks the same may come within minutes from one account: more people than anybody writes the same to one by one.
+/// The maximum number of rooms to which one account may send the same content without pausing. It is more than a user
+/// would send by hand.
 pub const MOST: usize = 20;
-/// How many times as many talks may get links from one account that are not the same: a worm may give everybody their own.
+/// The factor by which the limit is higher for links that differ. They are limited too, since a worm may send each
+/// recipient a unique link.
 const OTHER_LINKS: usize = 5;
-/// In how many talks somebody may speak within minutes of whom something was stopped.
+/// The maximum number of rooms in which a user may write without pausing, once the throttle has blocked some of their
+/// content.
 pub const MOST_SLOWED: usize = 5;
-/// What counts as "within minutes", seconds: whoever pauses for so long begins anew.
+/// The idle time, in seconds, after which a sender's counts are reset.
 pub const PAUSE_S: u32 = 600;
-/// Talks in which a node lets something pass before it asks: the only one that somebody speaks in, and the next one.
+/// The number of rooms in which a node lets content pass before it consults the counter: the sender's first room, and
+/// the next.
 const UNASKED: usize = 2;
 
-/// In how many talks something may come, as the place counts that all nodes ask: fewer, as each node may have let it pass in some others.
-/// `reach`: what an operator has set for the account.
+/// Returns the room limit that the cluster-wide counter applies to a fingerprint. The default limit is reduced, since
+/// each node may let the content pass in some rooms uncounted. `reach` is an operator's override for the account.
 pub fn most(what: u64, reach: Option<u64>, nodes: usize) -> usize {
     let same = match reach {
         Some(reach) => usize::try_from(reach).unwrap_or(usize::MAX),

@@ -1,4 +1,5 @@
-//! One node's view of who sends to which rooms. The messages of a person who writes in only one room are not inspected.
+//! One node's view of which users send to which rooms. The messages of a user who writes in only one room are not
+//! inspected.
 
 use std::collections::HashMap;
 
@@ -6,18 +7,18 @@ use hansard_domain::{PersonId, RoomId};
 
 use super::{Carried, PAUSE_S, carried};
 
-/// People who are watched, about 80 bytes each.
+/// The maximum number of senders tracked, at about 80 bytes each.
 const PEOPLE: usize = 131_072;
-/// Things that are known again of one person: those stay that are in the most talks.
+/// The maximum number of fingerprints tracked per sender. Those seen in the most rooms are kept.
 const THINGS: usize = 16;
-/// Talks that are remembered of one thing: who counts for all nodes knows the others.
+/// The maximum number of rooms tracked per fingerprint. The cluster-wide counter knows the rest.
 const TALKS: usize = 64;
-/// People who speak in several talks, each of whom has a list of what they say.
+/// The maximum number of senders who write in several rooms, each of whom has a list of fingerprints.
 const BUSY: usize = 16_384;
-/// For how long it is not asked again whether something that was refused may go on, seconds; unless an operator lets it go on.
+/// How long a refusal is cached, in seconds, unless an operator unblocks the sender.
 const REFUSED_S: u32 = 5;
 
-/// Tracks the rooms in which people have recently written through this node.
+/// Tracks the rooms in which users have recently written through this node.
 #[derive(Debug, Default)]
 pub struct Watch {
     people: HashMap<PersonId, Speaker>,
@@ -28,41 +29,41 @@ pub struct Watch {
 struct Speaker {
     room: RoomId,
     last_s: u32,
-    /// Since they have spoken in a second talk.
+    /// Recent fingerprints, tracked once the user has written in a second room.
     said: Option<Vec<RecentContent>>,
 }
 
 #[derive(Debug)]
 struct RecentContent {
     what: u64,
-    /// Where it has passed.
+    /// The rooms in which the content was allowed.
     rooms: Vec<RoomId>,
-    /// When it was refused, and for which reason.
+    /// The time and reason code of the last refusal.
     refused: Option<(u32, u16)>,
 }
 
-/// What to ask the cluster-wide counter before a message may pass.
+/// A request to the cluster-wide counter, which must succeed before a message may pass.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CountRequest {
-    /// What it carries.
+    /// The fingerprint to count.
     pub carried: Carried,
-    /// Talks in which it is already.
+    /// The rooms in which the content has already appeared.
     pub rooms: Vec<RoomId>,
 }
 
-/// The decision about a message.
+/// The throttle's decision about a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BrakeDecision {
-    /// It passes.
     Pass,
-    /// The place that counts for all nodes is asked about these.
+    /// The cluster-wide counter must be consulted about these fingerprints.
     Ask(Vec<CountRequest>),
-    /// It was refused a moment ago, for the reason with this number.
+    /// The content was recently refused, with this reason code.
     Refused(u16),
 }
 
 impl Watch {
-    /// Somebody says something, in the canonical bytes of its content. `slowed`: something of theirs was stopped.
+    /// Checks a message, given the canonical bytes of its content. `is_throttled` means that some of the sender's
+    /// content has been blocked.
     pub fn look(&mut self, person: PersonId, room: RoomId, content: &[u8], slowed: bool, now_s: u32) -> BrakeDecision {
         if self.people.len() >= PEOPLE && !self.people.contains_key(&person) {
             self.make_room(now_s);
@@ -79,14 +80,14 @@ impl Watch {
             }
             self.busy += 1;
         }
-        let look = look_at(speaker.said.get_or_insert_default(), room, content, slowed, now_s);
+        let decision = look_at(speaker.said.get_or_insert_default(), room, content, slowed, now_s);
         if self.busy > BUSY {
             self.make_room(now_s);
         }
-        look
+        decision
     }
 
-    /// What was asked about has passed, or was refused for the reason with this number.
+    /// Records the counter's response about these fingerprints: allowed, or refused with a reason code.
     pub fn learn(&mut self, person: PersonId, room: RoomId, whats: &[u64], refused: Option<u16>, now_s: u32) {
         let Some(said) = self.people.get_mut(&person).and_then(|speaker| speaker.said.as_mut()) else { return };
         for thing in said.iter_mut().filter(|thing| whats.contains(&thing.what)) {
@@ -101,7 +102,7 @@ impl Watch {
         self.people.retain(|_, speaker| now_s.saturating_sub(speaker.last_s) <= PAUSE_S);
         let busy = |people: &HashMap<PersonId, Speaker>| people.values().filter(|it| it.said.is_some()).count();
         if self.people.len() >= PEOPLE || busy(&self.people) > BUSY {
-            // What has spread is known to who counts for all nodes.
+            // The cluster-wide counter still knows about content that has spread.
             self.people.clear();
         }
         self.busy = busy(&self.people);
@@ -133,11 +134,11 @@ fn look_at(said: &mut Vec<RecentContent>, room: RoomId, content: &[u8], slowed: 
         let thing = &mut said[at];
         match thing.refused {
             _ if thing.rooms.contains(&room) => {}
-            // Unless there is more to say of what came before it in this message.
+            // Use the cached refusal, unless an earlier fingerprint of this message must be counted.
             Some((at_s, reason)) if slowed && asks.is_empty() && now_s.saturating_sub(at_s) < REFUSED_S => {
                 return BrakeDecision::Refused(reason);
             }
-            // The first time it is nothing but a message.
+            // The first occurrence of any content passes without being counted.
             _ if thing.rooms.is_empty() && !slowed => thing.passed(room),
             _ => asks.push(CountRequest { rooms: thing.rooms.clone(), carried }),
         }
@@ -176,38 +177,38 @@ mod tests {
     }
 
     #[test]
-    fn who_speaks_in_one_talk_is_asked_nothing_and_a_link_in_the_third_one_is() {
+    fn counter_is_first_consulted_for_link_in_third_room() {
         let mut watch = Watch::default();
         let mut look = |number, text: &str, at_s| say(&mut watch, room(number), text, false, at_s);
         assert!((0..100).all(|at_s| look(1, LINK, at_s) == BrakeDecision::Pass));
-        // Whatever else is said there first.
+        // Other messages in those rooms do not affect the link's count.
         assert_eq!(
             (look(2, "hi", 100), look(2, LINK, 100), look(3, "hi", 100)),
             (BrakeDecision::Pass, BrakeDecision::Pass, BrakeDecision::Pass)
         );
-        let BrakeDecision::Ask(asks) = look(3, LINK, 100) else { panic!("it is there already") };
+        let BrakeDecision::Ask(asks) = look(3, LINK, 100) else { panic!("a repeated link is counted") };
         assert_eq!((&asks[0].rooms[..], &asks[0].carried.host[..]), (&[room(2)][..], "evil.example"));
         assert_eq!(asks[1].carried.what, Carried::ANY_LINK);
-        assert_eq!(look(2, LINK, 100), BrakeDecision::Pass, "it is in this one");
+        assert_eq!(look(2, LINK, 100), BrakeDecision::Pass, "the link is already in this room");
         assert_eq!(look(4, LINK, 101 + PAUSE_S), BrakeDecision::Pass, "after a pause");
     }
 
     #[test]
-    fn what_was_refused_is_refused_without_asking_for_a_moment_and_whoever_is_slowed_is_asked_about_all() {
+    fn refusals_are_cached_and_throttled_senders_are_always_counted() {
         let mut watch = Watch::default();
         (1..3).for_each(|number| assert_eq!(say(&mut watch, room(number), LINK, false, 0), BrakeDecision::Pass));
-        let BrakeDecision::Ask(asks) = say(&mut watch, room(3), LINK, false, 0) else { panic!("it is there already") };
+        let BrakeDecision::Ask(asks) = say(&mut watch, room(3), LINK, false, 0) else { panic!("a repeated link is counted") };
         let whats: Vec<u64> = asks.iter().map(|asks| asks.carried.what).collect();
         watch.learn(ANN, room(3), &whats, Some(118), 0);
         assert_eq!(say(&mut watch, room(4), LINK, true, 1), BrakeDecision::Refused(118));
         assert!(matches!(say(&mut watch, room(4), LINK, true, 9), BrakeDecision::Ask(_)));
         watch.learn(ANN, room(4), &whats, Some(118), 9);
         assert!(matches!(say(&mut watch, room(4), LINK, false, 9), BrakeDecision::Ask(_)), "an operator released it");
-        let BrakeDecision::Ask(asks) = say(&mut watch, room(4), "ok", true, 9) else { panic!("whatever it is") };
+        let BrakeDecision::Ask(asks) = say(&mut watch, room(4), "ok", true, 9) else { panic!("any message is counted") };
         assert_eq!(asks[0].carried.what, Carried::ANYTHING);
         watch.learn(ANN, room(4), &[Carried::ANYTHING], Some(119), 20);
         let BrakeDecision::Ask(asks) = say(&mut watch, room(5), LINK, true, 21) else {
-            panic!("the link itself was stopped")
+            panic!("the link is counted despite the cached refusal")
         };
         assert_eq!((&asks[0].carried.host[..], asks.len()), ("evil.example", 3));
         watch.learn(ANN, room(4), &[Carried::ANYTHING], None, 9);
@@ -215,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_remembered_is_bounded() {
+    fn tracked_state_is_bounded() {
         let (mut watch, link) = (Watch::default(), Content::text_bytes(LINK));
         for number in 0..2 * PEOPLE as u32 {
             let person = PersonId::from_bytes(*room(number + 1).as_bytes());
