@@ -68,8 +68,8 @@ impl Screen {
         Self { finder, shares: shares.collect(), rules: book.chapters().content.clone() }
     }
 
-    /// Whether an action shows user-written text to others, and must be screened. Withdrawing something adds no new
-    /// text.
+    /// Whether an action shows user-written text to others, and must be screened. Withdrawing a reaction shows no new
+    /// text, so it is not screened.
     pub fn looks_at(action: &Action) -> bool {
         matches!(
             action,

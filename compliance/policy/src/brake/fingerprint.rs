@@ -72,7 +72,8 @@ fn said(text: &str) -> Vec<Carried> {
     found
 }
 
-/// A fast check for `:/`, or a dot followed by a letter or digit, which every link has. Most texts have neither.
+/// A fast check for `:/`, or a dot followed by an alphanumeric character, which every link has. Most texts have
+/// neither.
 fn may_have_links(text: &str) -> bool {
     text.as_bytes().windows(2).any(|two| match two {
         [b'.', next] => next.is_ascii_alphanumeric() || !next.is_ascii(),

@@ -110,16 +110,16 @@ impl Watch {
 }
 
 fn look_at(said: &mut Vec<RecentContent>, room: RoomId, content: &[u8], slowed: bool, now_s: u32) -> BrakeDecision {
-    let mut carried = carried(content);
-    if let Some(link) = carried.iter().find(|carried| carried.is_link()).cloned() {
-        carried.push(Carried { what: Carried::ANY_LINK, ..link });
+    let mut candidates = carried(content);
+    if let Some(link) = candidates.iter().find(|candidate| candidate.is_link()).cloned() {
+        candidates.push(Carried { what: Carried::ANY_LINK, ..link });
     }
     if slowed {
-        carried.push(Carried { what: Carried::ANYTHING, host: String::new(), is_text: false });
+        candidates.push(Carried { what: Carried::ANYTHING, host: String::new(), is_text: false });
     }
     let mut asks = Vec::new();
-    for carried in carried {
-        let at = match said.iter().position(|thing| thing.what == carried.what) {
+    for fingerprint in candidates {
+        let at = match said.iter().position(|thing| thing.what == fingerprint.what) {
             Some(at) => at,
             None => {
                 if said.len() >= THINGS
@@ -127,7 +127,7 @@ fn look_at(said: &mut Vec<RecentContent>, room: RoomId, content: &[u8], slowed: 
                 {
                     said.swap_remove(at);
                 }
-                said.push(RecentContent { what: carried.what, rooms: Vec::new(), refused: None });
+                said.push(RecentContent { what: fingerprint.what, rooms: Vec::new(), refused: None });
                 said.len() - 1
             }
         };
@@ -138,9 +138,9 @@ fn look_at(said: &mut Vec<RecentContent>, room: RoomId, content: &[u8], slowed: 
             Some((at_s, reason)) if slowed && asks.is_empty() && now_s.saturating_sub(at_s) < REFUSED_S => {
                 return BrakeDecision::Refused(reason);
             }
-            // The first occurrence of any content passes without being counted.
+            // The first occurrence of any content passes without consulting the counter.
             _ if thing.rooms.is_empty() && !slowed => thing.passed(room),
-            _ => asks.push(CountRequest { rooms: thing.rooms.clone(), carried }),
+            _ => asks.push(CountRequest { rooms: thing.rooms.clone(), carried: fingerprint }),
         }
     }
     if asks.is_empty() { BrakeDecision::Pass } else { BrakeDecision::Ask(asks) }
