@@ -1,8 +1,9 @@
-//! The health and metrics endpoints of a process, on a plaintext listener of their own: HTTP `/metrics`, `/livez`,
-//! `/readyz`, `/startupz`, `/jobs`, and the standard gRPC health service, all on one port.
+//! The health and metrics endpoints of a process, on a separate plaintext listener. One port serves HTTP `/metrics`,
+//! `/livez`, `/readyz`, `/startupz` and `/jobs`, and the standard gRPC health service.
 //!
-//! Startup: the log is replayed. Liveness: this process is not stuck; never a word about quorum, for restarting a
-//! process does not bring one back. Readiness: caught up and not draining; if not, the body of `/readyz` says why.
+//! - Startup: the log has been replayed.
+//! - Liveness: the process is not stuck. It never depends on a quorum, because a restart cannot restore one.
+//! - Readiness: the process has caught up and is not draining. Otherwise, the body of `/readyz` gives the reason.
 
 use std::fmt;
 use std::io;
@@ -26,10 +27,10 @@ use crate::metrics::{Format, Metrics};
 use crate::net::{Transport, incoming};
 use crate::{Drain, Job};
 
-/// gRPC health service names, for probes: `startup`, `liveness`, `readiness`; the empty name is readiness too.
+/// The gRPC health service names for probes. The empty name also reports readiness.
 const SERVICES: [&str; 4] = ["startup", "liveness", "readiness", ""];
 
-/// The three answers; clones are the same ones. Begins as live, neither started nor ready.
+/// The startup, liveness and readiness state of a process. Clones share the state.
 #[derive(Debug, Clone)]
 pub struct Health {
     flags: Arc<Flags>,
@@ -42,15 +43,15 @@ struct Flags {
     ready: AtomicBool,
     live: AtomicBool,
     draining: AtomicBool,
-    /// Why it is not ready, as it was last told.
+    /// The latest reason for not being ready.
     lacks: Mutex<String>,
-    /// What `/readyz` says beside "ok".
+    /// The text that `/readyz` appends to "ok".
     remark: Mutex<String>,
     jobs: OnceLock<Vec<Job>>,
 }
 
 impl Health {
-    /// Live, not started, not ready.
+    /// Creates a state that is live, but neither started nor ready.
     pub fn new() -> Self {
         let flags = Flags {
             started: AtomicBool::new(false),
@@ -64,18 +65,18 @@ impl Health {
         Self { flags: Arc::new(flags), changed: Arc::default() }
     }
 
-    /// Names the background loops for `/jobs`. They are fixed at the start, so only the first call counts.
+    /// Sets the background loops that `/jobs` lists. They are fixed at startup, so only the first call has an effect.
     pub fn set_jobs(&self, jobs: Vec<Job>) {
         self.flags.jobs.get_or_init(|| jobs);
     }
 
-    /// Startup is over.
+    /// Marks startup as complete.
     pub fn set_started(&self) {
         self.set(&self.flags.started, true);
     }
 
-    /// Whether this process can do its work now, or what it lacks for that. May be told again and again: the log has each reason
-    /// once, so it should be in words that stay while nothing changes.
+    /// Sets whether the process is ready, or the reason that it is not. May be called repeatedly. Each change of reason
+    /// is logged, so the text should stay the same while the cause does.
     pub fn set_ready(&self, ready: Result<(), String>) {
         self.set(&self.flags.ready, ready.is_ok());
         let why = ready.err().unwrap_or_default();
@@ -89,32 +90,33 @@ impl Health {
         }
     }
 
-    /// What `/readyz` adds while this process is ready, such as that its office is alone; empty for nothing.
+    /// Sets the text that `/readyz` appends while the process is ready, such as that its office is isolated. An empty
+    /// string clears it.
     pub fn set_remark(&self, remark: String) {
         *self.flags.remark.lock().unwrap_or_else(PoisonError::into_inner) = remark;
     }
 
-    /// Whether this process is worth keeping; `false` asks the orchestrator for a restart.
+    /// Sets liveness. `false` asks the orchestrator to restart the process.
     pub fn set_live(&self, live: bool) {
         self.set(&self.flags.live, live);
     }
 
-    /// From now on never ready again.
+    /// Marks the process as draining. It is never ready again afterwards.
     pub fn set_draining(&self) {
         self.set(&self.flags.draining, true);
     }
 
-    /// Startup is over.
+    /// Returns whether startup is complete.
     pub fn started(&self) -> bool {
         self.flags.started.load(Ordering::SeqCst)
     }
 
-    /// Started, able to work, and not draining.
+    /// Returns whether the process has started, is able to work, and is not draining.
     pub fn ready(&self) -> bool {
         self.started() && self.flags.ready.load(Ordering::SeqCst) && !self.flags.draining.load(Ordering::SeqCst)
     }
 
-    /// Why it is not [ready](Self::ready); `None` if it is.
+    /// Returns the reason that the process is not [ready](Self::ready), or `None` if it is ready.
     pub fn lacks(&self) -> Option<String> {
         if self.ready() {
             return None;
@@ -125,7 +127,7 @@ impl Health {
         Some(self.flags.lacks.lock().unwrap_or_else(PoisonError::into_inner).clone())
     }
 
-    /// Not stuck.
+    /// Returns `false` if the process is stuck.
     pub fn live(&self) -> bool {
         self.flags.live.load(Ordering::SeqCst)
     }
@@ -145,7 +147,7 @@ impl Health {
         if good { ServingStatus::Serving } else { ServingStatus::NotServing }
     }
 
-    /// Keeps the gRPC health service in step.
+    /// Mirrors every change of state to the gRPC health service.
     async fn report(self, reporter: HealthReporter) {
         loop {
             for service in SERVICES {
@@ -170,28 +172,28 @@ impl Collector for Health {
     }
 }
 
-/// The running listener.
+/// A handle to the running health and metrics listener.
 #[derive(Debug)]
 pub struct HealthListener {
-    /// Where it listens, with the real port.
+    /// The bound address, with the actual port.
     pub address: String,
     task: JoinHandle<()>,
 }
 
 impl HealthListener {
-    /// Returns when the listener has closed, which it does soon after its drain began.
+    /// Waits until the listener has closed, which happens soon after its drain starts.
     pub async fn closed(self) {
-        // A panic in it has been reported by the panic hook.
+        // The panic hook has already reported any panic in the task.
         let _ = self.task.await;
     }
 }
 
-/// Serves metrics and health at `address` until `drain` begins.
+/// Serves metrics and health at `address` until `drain` starts.
 ///
-/// Begin that drain last: probes should see a draining process as not ready, rather than not see it.
+/// Start this drain last, so that probes see a draining process as not ready instead of unreachable.
 ///
 /// # Errors
-/// When `address` cannot be listened on.
+/// Fails if `address` cannot be bound.
 pub async fn serve_health(
     transport: &dyn Transport,
     address: &str,

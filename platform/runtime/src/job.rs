@@ -1,20 +1,20 @@
-//! How a process describes its background loops to operators.
+//! Describes a process's background loops to operators.
 
 use std::fmt;
 use std::time::Duration;
 
-/// A loop that a process runs by itself.
+/// A background loop of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Job {
-    /// Unique within its process.
+    /// A name that is unique within the process.
     pub name: &'static str,
-    /// What it does.
+    /// A short description for operators.
     pub purpose: &'static str,
-    /// The usual time between two rounds; `None` if only events drive it.
+    /// The usual interval between runs, or `None` if the loop is only event-driven.
     pub period: Option<Duration>,
 }
 
-/// A line of `/jobs`.
+/// Formats the job as one line of `/jobs`.
 impl fmt::Display for Job {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let period = self.period.map_or_else(|| "on events".to_owned(), |period| format!("every {period:?}"));

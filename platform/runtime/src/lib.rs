@@ -1,7 +1,7 @@
-//! What every Hansard process needs and no rule of the product depends on: the seams for clock, randomness and
-//! network, configuration, telemetry, metrics, health, the drain signal, and what keeps things bounded and fair.
+//! The infrastructure that every Hansard process needs: injectable clocks, randomness and networking, configuration,
+//! telemetry, metrics, health, the drain signal, and helpers for limits and fairness.
 //!
-//! Nothing here knows a room, a shard or a message. `node`, `router`, `cli` and the simulations build on it.
+//! This crate knows nothing about rooms, shards or messages. `node`, `router`, `cli` and the simulations build on it.
 
 pub mod bucket;
 pub mod clock;

@@ -1,20 +1,22 @@
-//! A panic in any task or thread is a broken invariant, so the process reports it and exits. The cluster is built to
-//! survive the loss of a process, but not one that goes on in a corrupt state.
+//! A panic in any task or thread means a broken invariant, so the process logs it and exits. The cluster is built to
+//! survive the loss of a process, but not a process that continues in a corrupt state.
 
 use std::backtrace::Backtrace;
 use std::panic;
 
-/// Libraries that may panic at what a peer sends them, at damaged files of a search index, or at an archive that somebody has sent. Whoever calls
-/// them catches it, and nothing that has to be kept is amid a change then.
+/// The libraries that may panic on input from a peer, on damaged search index files, or on an uploaded archive. Their
+/// callers catch the panic, and have no important state half-updated at that point.
 const CAUGHT: [&str; 7] = ["ldap3", "lber", "tantivy", "ownedbytes", "bitpacking", "lzma", "bzip2"];
 
-/// Whether a source is of such a library: its folder has the library's name, and as a rule its version.
+/// Returns whether a source file belongs to one of the [`CAUGHT`] libraries. A crate's folder has the crate's name,
+/// usually followed by its version.
 fn is_caught(source: &str) -> bool {
     let folder = source.rsplit_once("/src/").and_then(|(path, _)| path.rsplit('/').next());
     folder.and_then(|folder| folder.split('-').next()).is_some_and(|name| CAUGHT.contains(&name))
 }
 
-/// Makes every panic that nobody catches log itself with its place and then abort the process. For server processes, not for tests.
+/// Installs a hook that logs a panic with its location and aborts the process, unless the panic is in one of the
+/// libraries whose panics are caught. Use it in server processes, not in tests.
 pub fn abort_on_panic() {
     let default = panic::take_hook();
     panic::set_hook(Box::new(move |info| {

@@ -1,5 +1,5 @@
-//! Per-holder limits on a shared resource: each holder may have only so many shares at a time, so that some are always
-//! left for others.
+//! Per-holder limits on a shared resource. Each holder may have a limited number of shares at a time, so that some are
+//! always left for others.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -8,10 +8,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, timeout_at};
 
-/// Holders that are remembered before those who hold nothing are forgotten.
+/// The minimum number of tracked holders at which the idle ones are pruned.
 const REMEMBERED: usize = 4_096;
 
-/// One of a holder's parts, given back when dropped.
+/// One of a holder's shares, which is released on drop.
 pub type Share = OwnedSemaphorePermit;
 
 /// Limits how many shares each holder has at a time.
@@ -24,22 +24,23 @@ pub struct Shares<K> {
 #[derive(Debug)]
 struct State<K> {
     holders: HashMap<K, Arc<Semaphore>>,
-    /// How many there are when those who hold nothing are forgotten next: seldom enough to cost nothing.
+    /// The number of holders at which the idle ones are next pruned. It is at least twice the number left by the last
+    /// pruning, so the amortised cost is negligible.
     forget_at: usize,
 }
 
 impl<K: Eq + Hash> Shares<K> {
-    /// Each holder may have `most` at a time.
+    /// Allows each holder `max_per_holder` shares at a time.
     pub fn new(most: usize) -> Self {
         Self { most, state: Mutex::new(State { holders: HashMap::new(), forget_at: REMEMBERED }) }
     }
 
-    /// One more, if the holder may have it.
+    /// Takes a share, or returns `None` if the holder is at its limit.
     pub fn take(&self, holder: K) -> Option<Share> {
         self.of(holder).try_acquire_owned().ok()
     }
 
-    /// One more, as soon as the holder may have it, in the order of asking; `None` if that is not until the deadline.
+    /// Waits for a share, in FIFO order. Returns `None` if none is free before `deadline`.
     pub async fn wait(&self, holder: K, deadline: Instant) -> Option<Share> {
         let of_holder = self.of(holder);
         match of_holder.clone().try_acquire_owned() {
@@ -51,7 +52,7 @@ impl<K: Eq + Hash> Shares<K> {
     fn of(&self, holder: K) -> Arc<Semaphore> {
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         if state.holders.len() >= state.forget_at {
-            // Whoever holds or waits for a share holds its semaphore, too.
+            // Every share and every waiter keeps a reference to the semaphore.
             state.holders.retain(|_, of_holder| Arc::strong_count(of_holder) > 1);
             state.forget_at = REMEMBERED.max(2 * state.holders.len());
         }
@@ -68,17 +69,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_holder_has_so_many_and_no_more() {
+    fn each_holder_is_limited_independently() {
         let shares = Shares::new(2);
         let held = [shares.take(1).unwrap(), shares.take(1).unwrap()];
         assert!(shares.take(1).is_none());
-        assert!(shares.take(2).is_some(), "others are not concerned");
+        assert!(shares.take(2).is_some(), "other holders are unaffected");
         drop(held);
         assert!(shares.take(1).is_some());
     }
 
     #[tokio::test]
-    async fn who_waits_gets_the_next_one_or_hears_that_there_is_none() {
+    async fn waiter_gets_released_share_or_times_out() {
         let shares = Shares::new(1);
         let held = shares.take(1).unwrap();
         assert!(shares.wait(1, Instant::now() + Duration::from_millis(5)).await.is_none());
@@ -89,12 +90,12 @@ mod tests {
     }
 
     #[test]
-    fn those_who_hold_nothing_are_forgotten() {
+    fn idle_holders_are_pruned() {
         let shares = Shares::new(1);
         let held = shares.take(usize::MAX).unwrap();
         (0..3 * REMEMBERED).for_each(|holder| drop(shares.take(holder)));
         assert!(shares.state.lock().unwrap().holders.len() <= REMEMBERED);
-        assert!(shares.take(usize::MAX).is_none(), "who holds something is not forgotten");
+        assert!(shares.take(usize::MAX).is_none(), "an active holder is not pruned");
         drop(held);
     }
 }

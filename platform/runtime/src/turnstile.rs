@@ -1,30 +1,31 @@
-//! Paces work that arrives in crowds, such as handshakes and checks of tokens.
+//! Paces work that arrives in bursts, such as handshakes and token checks.
 //!
-//! A runtime runs ready tasks in order, so ten thousand newcomers would all stand before a task that only has a message
-//! to deliver. Behind a turnstile they wait without being ready, and other tasks run between each few of them. The pace
-//! is thus the machine's own, and needs no setting.
+//! The runtime runs ready tasks in order, so ten thousand new connections would all run before a task that only has to
+//! deliver a message. Tasks that wait at a turnstile are not ready, and are released a few at a time while other tasks
+//! run in between. The pace therefore adapts to the machine, and needs no setting.
 
 use tokio::sync::{mpsc, oneshot};
 
-/// How many pass before other tasks get their turn: a millisecond or two of signatures.
+/// The number of tasks released before other tasks get to run. This is one or two milliseconds of signature checks.
 pub const PER_ROUND: usize = 8;
 
-/// Lets tasks pass a few at a time, in the order of their coming. Whoever has passed holds nothing, so that nobody can
-/// hold up others by being slow afterwards.
+/// Lets tasks pass a few at a time, in arrival order. A task that has passed holds no permit, so it cannot delay others
+/// by being slow afterwards.
 #[derive(Debug, Clone)]
 pub struct Turnstile {
     queue: mpsc::Sender<oneshot::Sender<()>>,
 }
 
 impl Turnstile {
-    /// One before which `places` may wait. It turns in a task of its own, until its last clone is dropped.
+    /// Creates a turnstile at which up to `capacity` tasks can wait. It runs in its own task until the last clone is
+    /// dropped.
     pub fn new(places: usize) -> Self {
         let (queue, waiting) = mpsc::channel(places);
         tokio::spawn(turn(waiting));
         Self { queue }
     }
 
-    /// Waits for the caller's turn. Returns false at once if all places are taken.
+    /// Waits for the caller's turn. Returns `false` at once if the queue is full.
     pub async fn pass(&self) -> bool {
         let (call, called) = oneshot::channel();
         self.queue.try_send(call).is_ok() && called.await.is_ok()
@@ -49,12 +50,12 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_crowd_passes_in_order_and_others_run_in_between() {
+    async fn waiters_pass_in_order_a_few_per_round() {
         let turnstile = Turnstile::new(100 * PER_ROUND);
         let mut crowd: Vec<_> = (0..100 * PER_ROUND).map(|_| Box::pin(turnstile.pass())).collect();
         assert!(crowd.iter_mut().all(|one| tokio::task::unconstrained(one).now_or_never().is_none()));
-        assert!(!turnstile.pass().await, "all places are taken");
-        // Somebody who is never polled again holds up nobody.
+        assert!(!turnstile.pass().await, "the queue is full");
+        // A waiter that is never polled again must not block the others.
         let _stuck = crowd.remove(0);
         while !crowd.is_empty() {
             tokio::task::yield_now().await;

@@ -1,4 +1,4 @@
-//! Certificates as operators get them: by `make-secrets.sh`, and from an authority that is renewed.
+//! Tests with certificates as operators obtain them: from `make-secrets.sh`, and from a CA that is renewed.
 
 mod support;
 
@@ -16,7 +16,7 @@ use tokio_rustls::TlsConnector;
 
 const ROUTER: &[&str] = &["router.hansard.internal"];
 
-/// Whether a router and a node believe each other.
+/// Returns whether a router and a node accept each other's certificates.
 async fn meet(router: &TlsPaths, node: &TlsPaths) -> bool {
     let (router, node) = (Tls::load(router).unwrap(), Tls::load(node).unwrap());
     let (here, there) = tokio::io::duplex(64 << 10);
@@ -25,7 +25,8 @@ async fn meet(router: &TlsPaths, node: &TlsPaths) -> bool {
     asks.is_ok() && answers.is_ok_and(|(_, holder)| holder.is_some_and(|holder| holder.role == Role::Router))
 }
 
-/// Who was issued a certificate before the authority was renewed, and who after, each believing the authority of that time.
+/// Tries handshakes in both directions between a process whose certificate and trusted CA date from before a CA
+/// renewal, and a process from after it.
 async fn meet_over_a_renewal(before: &Ca, after: &Ca) -> [bool; 2] {
     let dir = tempfile::tempdir().unwrap();
     let of = |name, ca, names| identity(dir.path(), name, ca, ca, names);
@@ -35,18 +36,18 @@ async fn meet_over_a_renewal(before: &Ca, after: &Ca) -> [bool; 2] {
 }
 
 // Promise links-are-encrypted.
-/// So `components/cert-manager` has it keep its key.
+/// This is why `components/cert-manager` configures the CA to keep its key.
 #[tokio::test]
-async fn an_authority_that_keeps_its_key_can_be_renewed_while_all_are_linked() {
+async fn ca_renewal_with_same_key_keeps_links_working() {
     let key = KeyPair::generate().unwrap();
     let before = ca_of(KeyPair::from_pem(&key.serialize_pem()).unwrap());
     assert_eq!(meet_over_a_renewal(&before, &ca_of(key)).await, [true, true]);
-    assert_eq!(meet_over_a_renewal(&before, &ca()).await, [false, false], "with another key they part");
+    assert_eq!(meet_over_a_renewal(&before, &ca()).await, [false, false], "a new CA key breaks the links");
 }
 
 // Promise links-are-encrypted.
 #[tokio::test]
-async fn make_secrets_gives_each_office_certificates_that_count_there_alone() {
+async fn make_secrets_ties_certificates_to_their_office() {
     let dir = tempfile::tempdir().unwrap();
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/k8s/make-secrets.sh");
     let make = |offices| Command::new(&script).args(["--offices", offices]).arg(dir.path()).arg("chat").output();
@@ -75,7 +76,7 @@ fn a_certificate_names_one_office_or_none() {
 // Promise links-are-encrypted: Nodes, routers and clients accept the certificates of `make-secrets.sh`; an authority
 // that keeps its key can be renewed at any time.
 #[tokio::test]
-async fn what_make_secrets_makes_is_taken_by_nodes_routers_and_clients() {
+async fn make_secrets_certificates_work_for_processes_and_clients() {
     const NAME: &str = "hansard.example.com";
     let dir = tempfile::tempdir().unwrap();
     let file = |name: &str| dir.path().join(name);
@@ -99,6 +100,6 @@ async fn what_make_secrets_makes_is_taken_by_nodes_routers_and_clients() {
     let client = TlsConnector::from(Arc::new(client));
     let (asks, answers) =
         tokio::join!(client.connect(ServerName::try_from(NAME).unwrap(), here), public.accept(Box::new(there)));
-    asks.expect("clients take it with --ca");
+    asks.expect("clients accept it with --ca");
     answers.unwrap();
 }

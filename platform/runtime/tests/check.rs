@@ -1,4 +1,4 @@
-//! A certificate is checked before anybody shows it.
+//! Tests of the check that a process runs on its own certificate before using it.
 
 // Promise bad-input-is-refused.
 
@@ -13,7 +13,7 @@ fn refused(paths: &TlsPaths, role: Role) -> String {
 }
 
 #[test]
-fn what_others_would_refuse_is_told_with_its_file() {
+fn check_error_names_the_invalid_file() {
     let directory = tempfile::tempdir().unwrap();
     let (ours, theirs) = (ca(), ca());
     let good = identity(directory.path(), "good", &ours, &ours, NODE);
@@ -29,7 +29,7 @@ fn what_others_would_refuse_is_told_with_its_file() {
 
 // Promise faults-are-visible.
 #[test]
-fn a_certificate_that_has_expired_is_refused_whoever_it_is_for() {
+fn expired_certificate_is_refused_for_mutual_and_public_use() {
     let directory = tempfile::tempdir().unwrap();
     let ca = ca();
     let mutual = identity(directory.path(), "old", &ca, &ca, NODE);
@@ -48,7 +48,7 @@ fn a_certificate_that_has_expired_is_refused_whoever_it_is_for() {
 }
 
 #[test]
-fn files_that_windows_saved_are_read() {
+fn utf16_pem_files_are_accepted() {
     let directory = tempfile::tempdir().unwrap();
     let ca = ca();
     let paths = identity(directory.path(), "saved", &ca, &ca, NODE);

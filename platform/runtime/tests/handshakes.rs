@@ -1,5 +1,5 @@
-//! How many handshakes may be under way, and from where. The clock stands still while anybody has something to do: whoever
-//! is not held up needs no time.
+//! Tests of the limits on concurrent handshakes, in total and per address. The paused clock advances only when all
+//! tasks are idle, so an operation that is not blocked takes no time.
 
 mod support;
 
@@ -17,7 +17,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_stream::StreamExt;
 
-/// Connections come from wherever a test says.
+/// A listener whose connections and peer addresses are supplied by the test.
 struct Crowd(mpsc::UnboundedReceiver<(BoxIo, String)>);
 
 impl Listener for Crowd {
@@ -30,7 +30,7 @@ impl Listener for Crowd {
     }
 }
 
-/// A listener, and the way to it.
+/// A listener under test, and the channel through which the test connects to it.
 struct Stage {
     dialed: mpsc::UnboundedSender<(BoxIo, String)>,
     incoming: Incoming,
@@ -46,19 +46,19 @@ impl Stage {
         Stage { dialed, incoming: listen(Box::new(Crowd(crowd))) }
     }
 
-    /// A connection that says nothing by itself.
+    /// Opens a connection from `address` without sending anything.
     fn dial(&self, address: &str) -> DuplexStream {
         let (near, far) = tokio::io::duplex(16 << 10);
         self.dialed.send((Box::new(far), address.to_owned())).unwrap();
         near
     }
 
-    /// Connections that say nothing, each from another port.
+    /// Opens `count` silent connections from `host`, each from a different port.
     fn silent(&self, host: &str, count: usize) -> Vec<DuplexStream> {
         (0..count).map(|port| self.dial(&format!("{host}:{port}"))).collect()
     }
 
-    /// A whole handshake.
+    /// Completes a handshake from `address`.
     async fn greet(&mut self, tls: &Tls, address: &str) {
         let _client = tls.connect(Box::new(self.dial(address)), "node1:7400", Role::Node).await.unwrap();
         assert_eq!(self.incoming.next().await.unwrap().unwrap().info().address, address);
@@ -75,10 +75,10 @@ async fn closed(stream: &mut DuplexStream) {
     stream.read_to_end(&mut Vec::new()).await.unwrap();
 }
 
-// Promise clients-are-isolated: TLS handshakes that never end hold up nobody at another address, and their own address
-// no longer than they last.
+// Promise clients-are-isolated: Stalled TLS handshakes never delay another address, and delay their own address only
+// while they last.
 #[tokio::test(start_paused = true)]
-async fn silent_connections_of_one_address_hold_up_nobody_else() {
+async fn stalled_handshakes_do_not_delay_other_addresses() {
     let tls = node();
     let (mut stage, begun) = (Stage::new(Some(tls.clone())), Instant::now());
     let mut silent = stage.silent("10.0.0.1", 2 * MAX_HANDSHAKES);
@@ -106,7 +106,7 @@ async fn an_address_gets_its_share_back_when_its_handshakes_end() {
     for stream in &mut silent {
         closed(stream).await;
     }
-    assert!(begun.elapsed() >= HANDSHAKE_TIMEOUT, "the others had all of theirs");
+    assert!(begun.elapsed() >= HANDSHAKE_TIMEOUT, "the others waited for the timeout");
     let ended = MAX_HANDSHAKES_PER_ADDRESS as u64 + 1;
     assert_eq!(stage.incoming.refused().get(), ended);
     let _again = stage.silent("10.0.0.1", MAX_HANDSHAKES_PER_ADDRESS);
@@ -115,7 +115,7 @@ async fn an_address_gets_its_share_back_when_its_handshakes_end() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_tls_there_are_no_handshakes_to_bound() {
+async fn plaintext_listener_has_no_handshake_limit() {
     let mut stage = Stage::new(None);
     let crowd = stage.silent("10.0.0.1", 2 * MAX_HANDSHAKES);
     for _ in &crowd {
@@ -124,10 +124,10 @@ async fn without_tls_there_are_no_handshakes_to_bound() {
     assert_eq!(stage.incoming.refused().get(), 0);
 }
 
-// Promise clients-are-isolated: Connections on which nobody is admitted are bounded by address and do not stay; a token
-// that waits for an unknown key takes no call's place.
+// Promise clients-are-isolated: Unadmitted connections are limited per address and time out. A token that waits for an
+// unknown key does not occupy a call slot.
 #[tokio::test(start_paused = true)]
-async fn strangers_from_one_address_are_bounded_and_do_not_stay_and_who_is_admitted_counts_no_more() {
+async fn unadmitted_connections_are_limited_and_time_out() {
     let mut stage = Stage::of(|crowd| public_incoming(crowd, None));
     let (mut crowd, begun) = (stage.silent("10.0.0.1", MAX_STRANGERS_PER_ADDRESS), Instant::now());
     let mut taken = Vec::new();
@@ -143,14 +143,14 @@ async fn strangers_from_one_address_are_bounded_and_do_not_stay_and_who_is_admit
     assert_eq!((begun.elapsed(), stage.incoming.refused().get()), (Duration::ZERO, 1));
 
     let read = async |peer: &mut _| tokio::io::AsyncReadExt::read(peer, &mut [0; 8]).await.unwrap();
-    assert_eq!(read(&mut taken[1]).await, 0, "as if the stranger had gone");
+    assert_eq!(read(&mut taken[1]).await, 0, "an unadmitted connection reads EOF");
     assert!(begun.elapsed() >= STRANGER_TIMEOUT);
     crowd[0].write_all(b"here").await.unwrap();
-    assert_eq!(read(&mut taken[0]).await, 4, "who was admitted stays");
+    assert_eq!(read(&mut taken[0]).await, 4, "an admitted connection stays open");
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_office_behind_one_address_waits_its_turn_where_everybody_may_come() {
+async fn public_listener_queues_handshakes_over_address_limit() {
     let (tls, begun) = (node(), Instant::now());
     let mut stage = Stage::of(|crowd| public_incoming(crowd, Some(tls.clone())));
     let _silent = stage.silent("10.0.0.1", MAX_HANDSHAKES_PER_ADDRESS);
@@ -158,5 +158,5 @@ async fn an_office_behind_one_address_waits_its_turn_where_everybody_may_come() 
     assert_eq!(begun.elapsed(), Duration::ZERO, "others don't wait");
     stage.greet(&tls, "10.0.0.1:1000").await;
     assert!((HANDSHAKE_TIMEOUT..2 * HANDSHAKE_TIMEOUT).contains(&begun.elapsed()), "{:?}", begun.elapsed());
-    assert_eq!(stage.incoming.refused().get(), MAX_HANDSHAKES_PER_ADDRESS as u64, "but for those who said nothing");
+    assert_eq!(stage.incoming.refused().get(), MAX_HANDSHAKES_PER_ADDRESS as u64, "only silent peers are refused");
 }

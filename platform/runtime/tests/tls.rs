@@ -1,4 +1,4 @@
-//! Handshakes between processes with made certificates.
+//! Tests of TLS handshakes between processes, with generated certificates.
 
 mod support;
 
@@ -23,7 +23,7 @@ async fn listen(tls: Option<Arc<Tls>>) -> Incoming {
     incoming(TcpTransport.listen("127.0.0.1:0").await.unwrap(), tls)
 }
 
-/// Serves gRPC health; the peer of each request goes to the returned channel.
+/// Serves gRPC health, and sends the peer of each request to the returned channel.
 async fn serve(tls: Option<Arc<Tls>>) -> (String, tokio::sync::mpsc::Receiver<PeerInfo>) {
     let incoming = listen(tls).await;
     let address = incoming.local_addr().to_owned();
@@ -64,7 +64,7 @@ async fn both_sides_know_the_others_role() {
 
 // Promise links-are-encrypted.
 #[tokio::test]
-async fn a_gateway_sees_the_address_that_is_meant_and_a_certificate_for_that_name_alone_is_refused() {
+async fn sni_names_address_but_certificate_must_name_role() {
     const SENT: &str = "node3.blr.acme.7400.node.hansard.internal";
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
     let router = Tls::load(&identity(directory.path(), "router", &ca, &ca, ROUTER)).unwrap();
@@ -84,7 +84,7 @@ async fn a_gateway_sees_the_address_that_is_meant_and_a_certificate_for_that_nam
 }
 
 #[tokio::test]
-async fn processes_speak_tls_1_3_alone_whatever_certificate_they_have() {
+async fn internal_links_require_tls_1_3() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
     let node = Tls::load(&identity(directory.path(), "node", &ca, &ca, NODE)).unwrap();
     let router = identity(directory.path(), "router", &ca, &ca, ROUTER);
@@ -113,7 +113,7 @@ async fn processes_speak_tls_1_3_alone_whatever_certificate_they_have() {
 }
 
 #[tokio::test]
-async fn strangers_are_refused_and_counted() {
+async fn invalid_certificates_are_refused_and_counted() {
     let (directory, ours, theirs) = (tempfile::tempdir().unwrap(), ca(), ca());
     let node = Tls::load(&identity(directory.path(), "node", &ours, &ours, NODE)).unwrap();
     let forged = identity(directory.path(), "forged", &theirs, &ours, ROUTER);
@@ -126,10 +126,10 @@ async fn strangers_are_refused_and_counted() {
         call(&address, Some(tls), Role::Node).await.unwrap_err();
     }
     call(&address, None, Role::Node).await.unwrap_err();
-    // A lazy channel tries a failed connection again, hence "at least".
+    // A lazy channel retries a failed connection, so there may be more than four refusals.
     assert!(listener.refused().get() >= 4, "{} refused", listener.refused().get());
     let none = tokio::time::timeout(Duration::from_millis(100), listener.next()).await;
-    assert!(none.is_err(), "a stranger got in: {none:?}");
+    assert!(none.is_err(), "an invalid peer was accepted: {none:?}");
 
     let trusting_others = identity(directory.path(), "deceived", &ours, &theirs, ROUTER);
     let tls = Tls::load(&trusting_others).unwrap();
@@ -137,7 +137,7 @@ async fn strangers_are_refused_and_counted() {
 }
 
 #[tokio::test]
-async fn plaintext_knows_nobody() {
+async fn plaintext_peer_may_act_as_any_role() {
     let (address, mut peers) = serve(None).await;
     call(&address, None, Role::Node).await.unwrap();
     let peer = peers.recv().await.unwrap();
@@ -146,7 +146,7 @@ async fn plaintext_knows_nobody() {
 }
 
 #[tokio::test]
-async fn a_silent_connection_holds_up_nobody() {
+async fn silent_connection_does_not_block_other_clients() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
     let node = Tls::load(&identity(directory.path(), "node", &ca, &ca, NODE)).unwrap();
     let (address, _peers) = serve(Some(node.clone())).await;
@@ -156,7 +156,7 @@ async fn a_silent_connection_holds_up_nobody() {
 
 // Promise tokens-are-checked.
 #[tokio::test]
-async fn changed_files_are_taken_up() {
+async fn changed_certificate_files_are_reloaded() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
     let paths = identity(directory.path(), "node", &ca, &ca, NODE);
     let node = Tls::load(&paths).unwrap();
@@ -171,7 +171,7 @@ async fn changed_files_are_taken_up() {
     call(&address, Some(client.clone()), Role::Node).await.unwrap();
     assert_eq!(peers.recv().await.unwrap().role, Some(Role::Router), "the old identity stays in use");
 
-    // Those that were put in their place are older, as files from an archive or another volume may be.
+    // Give the new files an older modification time, as files from an archive or another volume may have.
     write(&changing, &ca, NODE);
     for path in [&changing.cert, &changing.key] {
         std::fs::File::options().write(true).open(path).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
@@ -182,7 +182,7 @@ async fn changed_files_are_taken_up() {
 }
 
 #[test]
-fn unusable_files_are_named() {
+fn load_error_names_the_unusable_file() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
     let mut paths = identity(directory.path(), "node", &ca, &ca, NODE);
     let other = identity(directory.path(), "other", &ca, &ca, NODE);
@@ -195,7 +195,7 @@ fn unusable_files_are_named() {
     assert!(Tls::load(&paths).unwrap_err().to_string().contains("absent"));
 }
 
-/// A handshake, and a byte from the server, behind which its tickets have come.
+/// Completes a handshake and returns its kind. Also reads one byte, so that the client receives the session tickets.
 async fn visit(server: &Tls, client: &TlsConnector) -> Option<HandshakeKind> {
     let (near, far) = tokio::io::duplex(16 << 10);
     let name = ServerName::try_from("localhost").unwrap();
@@ -207,7 +207,7 @@ async fn visit(server: &Tls, client: &TlsConnector) -> Option<HandshakeKind> {
 }
 
 #[tokio::test]
-async fn a_client_resumes_however_many_came_since_but_only_at_the_same_listener() {
+async fn sessions_resume_only_at_the_issuing_listener() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
     let paths = TlsPaths { ca: None, ..identity(directory.path(), "router", &ca, &ca, NODE) };
     let (server, another) = (Tls::load(&paths).unwrap(), Tls::load(&paths).unwrap());
@@ -222,7 +222,7 @@ async fn a_client_resumes_however_many_came_since_but_only_at_the_same_listener(
     for client in &early {
         assert_eq!(visit(&server, client).await, Some(HandshakeKind::Full));
     }
-    // Without tickets, rustls would remember 256 sessions, two of each client.
+    // Without tickets, rustls would cache only 256 sessions, two per client.
     for _ in 0..150 {
         visit(&server, &client(&rustls::version::TLS13)).await;
     }

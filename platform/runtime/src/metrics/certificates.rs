@@ -1,5 +1,5 @@
-//! Reports how long this process's certificates remain valid. If one expires unnoticed, all its links are refused at
-//! once.
+//! Reports how long this process's certificates remain valid. If a certificate expires unnoticed, peers refuse all of
+//! the process's links at once.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,11 +12,11 @@ use prometheus_client::registry::{Registry, Unit};
 
 use crate::net::Tls;
 
-/// The TLS identities whose expiry is reported, each with the name of its use. Clones share them.
+/// The TLS identities whose expiry is reported. Clones share the list.
 #[derive(Clone, Default)]
 pub(super) struct CertificateExpiries(Arc<Mutex<Vec<Identity>>>);
 
-/// The name of its use, and the identity.
+/// An identity, and the label that says what it is used for.
 type Identity = (&'static str, Arc<Tls>);
 
 pub(super) fn register(registry: &mut Registry) -> CertificateExpiries {

@@ -13,7 +13,7 @@ pub enum Format {
 }
 
 impl Format {
-    /// The one that an `Accept` header prefers. Whoever does not ask for the older one gets OpenMetrics.
+    /// Returns the format that an `Accept` header prefers. The default is OpenMetrics.
     pub fn accepted(accept: &str) -> Self {
         let quality = |kinds: &[&str]| {
             let of_kind = accept.split(',').filter_map(|range| {
@@ -22,7 +22,7 @@ impl Format {
                 let quality = parts.find_map(|part| part.strip_prefix("q=")).map_or(Some(1.0), |q| q.parse().ok());
                 Some((!kind.ends_with('*'), quality.unwrap_or(0.0)))
             });
-            // What names a kind goes before what means many.
+            // An exact media type takes precedence over a wildcard.
             of_kind.max_by(|a: &(bool, f32), b| a.partial_cmp(b).unwrap_or(std::cmp::Ordering::Equal))
         };
         let named = |kinds: &[&str]| quality(kinds).map_or(0.0, |(_, quality)| quality);
@@ -30,7 +30,6 @@ impl Format {
         if named(&["text/plain", "text/*"]) > open { Self::Prometheus } else { Self::OpenMetrics }
     }
 
-    /// Its `Content-Type`.
     pub fn content_type(self) -> &'static str {
         match self {
             Self::OpenMetrics => "application/openmetrics-text; version=1.0.0; charset=utf-8",
@@ -38,7 +37,7 @@ impl Format {
         }
     }
 
-    /// OpenMetrics text in this format.
+    /// Converts OpenMetrics text to this format.
     pub(super) fn of(self, open: String) -> String {
         match self {
             Self::OpenMetrics => open,
@@ -47,7 +46,8 @@ impl Format {
     }
 }
 
-/// The older format calls a counter by the name of its samples, and knows neither units nor an end, nor facts that are no number.
+/// Converts OpenMetrics text to the Prometheus format. That format names a counter like its samples (`_total`), and has
+/// no units, no EOF marker and no `info` type.
 fn older(open: &str) -> String {
     let kinds = open.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' '));
     let kinds: BTreeMap<&str, &str> = kinds.collect();
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_who_asks_for_the_older_format_gets_it() {
+    fn prometheus_format_is_used_only_when_preferred() {
         let prometheus = "application/openmetrics-text;version=1.0.0;escaping=allow-utf-8;q=0.6,application/openmetrics-text;\
              version=0.0.1;q=0.5,text/plain;version=1.0.0;q=0.4,text/plain;version=0.0.4;q=0.3,*/*;q=0.2";
         let browser = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn the_older_format_names_counters_by_their_samples() {
+    fn prometheus_format_names_counters_like_their_samples() {
         let open = "# HELP sent Messages sent.\n# TYPE sent counter\nsent_total 1\n# HELP wait_seconds Time.\n\
              # TYPE wait_seconds gauge\n# UNIT wait_seconds seconds\nwait_seconds 2.5\n# HELP build What runs.\n# TYPE build info\nbuild_info{version=\"1\"} 1\n# EOF\n";
         let older = "# HELP sent_total Messages sent.\n# TYPE sent_total counter\nsent_total 1\n# HELP wait_seconds Time.\n\

@@ -1,4 +1,4 @@
-//! The process's metrics as text. No label may hold a person or a room.
+//! The process's metrics registry and its text exposition. No label may identify a user or a room.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,10 +15,10 @@ mod process;
 
 pub use format::Format;
 
-/// What the names of our own metrics begin with.
+/// The prefix of the names of Hansard's own metrics.
 const PREFIX: &str = "hansard";
 
-/// A shared registry; clones are the same one.
+/// A metrics registry. Clones share it.
 #[derive(Clone)]
 pub struct Metrics {
     registry: Arc<Mutex<Registry>>,
@@ -26,7 +26,7 @@ pub struct Metrics {
 }
 
 impl Metrics {
-    /// A registry that holds the process's own figures.
+    /// Creates a registry with the standard process metrics.
     pub fn new() -> Self {
         let mut registry = Registry::default();
         process::register(&mut registry);
@@ -34,14 +34,15 @@ impl Metrics {
         Self { registry: Arc::new(Mutex::new(registry)), certificates }
     }
 
-    /// Says which release runs here, as what (`node`, `router`), by which name and at which site.
+    /// Registers the `build` metric, with the version, the process type (`node`, `router`), the name and the site.
     pub fn introduce(&self, process: &'static str, name: &str, site: &str) {
         let facts = [("version", env!("CARGO_PKG_VERSION")), ("process", process), ("name", name), ("site", site)];
         let facts: Vec<(String, String)> = facts.iter().map(|(key, fact)| ((*key).into(), (*fact).into())).collect();
         self.register(|registry| registry.register("build", "Version, process type, name and site", Info::new(facts)));
     }
 
-    /// Shows for how long an identity still counts: `internal` among processes, `clients` for people's clients.
+    /// Reports how long the certificates of `tls` remain valid. `purpose` is `internal` for links between processes, or
+    /// `clients` for users' clients.
     pub fn watch_certificates(&self, of: &'static str, tls: &Arc<Tls>) {
         self.certificates.add(of, tls.clone());
     }
@@ -52,11 +53,11 @@ impl Metrics {
         register(registry.sub_registry_with_prefix(PREFIX))
     }
 
-    /// The exposition text.
+    /// Returns all metrics as text in `format`.
     pub fn encode(&self, format: Format) -> String {
         let mut text = String::new();
         let registry = self.registry.lock().unwrap_or_else(PoisonError::into_inner);
-        // Writing into a string cannot fail; a broken collector would leave the text short, and the scrape says so.
+        // Writing to a string cannot fail, so an error comes from a collector. The scraper notices the truncated text.
         if encode(&mut text, &registry).is_err() {
             tracing::error!("a metrics collector failed; the exposition is incomplete");
         }

@@ -1,4 +1,4 @@
-//! Figures of this process, read from `/proc/self` when scraped, under the names that Prometheus libraries use.
+//! The standard Prometheus process metrics, read from `/proc/self` on each scrape.
 
 use std::fmt;
 use std::fs;
@@ -19,7 +19,7 @@ const PAGE_BYTES: u64 = 4096;
 #[derive(Debug)]
 struct Process {
     started_s: f64,
-    /// Descriptors that the process might have when that could last be read.
+    /// The last known limit on open file descriptors, as the bits of an `f64`.
     most_files: AtomicU64,
 }
 
@@ -31,7 +31,7 @@ pub(super) fn register(registry: &mut Registry) {
 
 impl Collector for Process {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
-        // Reading any of these takes a descriptor. What can't be read is left out: it is not 0.
+        // Reading `/proc` needs a free descriptor. A value that cannot be read is omitted instead of reported as 0.
         if let Some(cpu) = cpu_seconds().map(ConstCounter::new) {
             let help = "CPU time used, user and system";
             cpu.encode(encoder.encode_descriptor("process_cpu", help, Some(&Unit::Seconds), cpu.metric_type())?)?;
@@ -54,7 +54,7 @@ impl Collector for Process {
 }
 
 impl Process {
-    /// How many descriptors are open, and may be. Who can't count them has none left to do it with.
+    /// Returns the number of open descriptors and their limit. If they cannot be counted, assumes that all are in use.
     fn files(&self, open: Option<usize>, most: Option<f64>) -> (f64, f64) {
         if let Some(most) = most {
             self.most_files.store(most.to_bits(), Ordering::Relaxed);
@@ -66,7 +66,7 @@ impl Process {
 
 fn cpu_seconds() -> Option<f64> {
     let stat = fs::read_to_string("/proc/self/stat").ok()?;
-    // The second field, the program's name, may hold spaces; it ends at the last parenthesis.
+    // The second field is the program's name, which may contain spaces. It ends at the last parenthesis.
     let mut fields = stat.rsplit_once(')')?.1.split_whitespace().skip(11);
     let user: f64 = fields.next()?.parse().ok()?;
     let system: f64 = fields.next()?.parse().ok()?;
@@ -83,7 +83,7 @@ fn open_files() -> Option<usize> {
     Some(fs::read_dir("/proc/self/fd").ok()?.count())
 }
 
-/// As the process may have them now; none if nothing limits it.
+/// Returns the soft limit on open files, or `None` if it is unlimited or cannot be read.
 fn most_open_files() -> Option<f64> {
     let limits = fs::read_to_string("/proc/self/limits").ok()?;
     let soft = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?.split_whitespace().next()?;
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_no_descriptor_left_says_that_all_are_open() {
+    fn uncountable_descriptors_are_reported_as_all_open() {
         let process = Process { started_s: 0.0, most_files: AtomicU64::new(64f64.to_bits()) };
         assert_eq!(process.files(Some(9), Some(128.0)), (9.0, 128.0));
         assert_eq!(process.files(None, None), (128.0, 128.0));

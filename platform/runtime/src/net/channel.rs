@@ -1,4 +1,4 @@
-//! A gRPC channel over the transport seam.
+//! Creates gRPC channels over a [`Transport`].
 
 use std::io;
 use std::sync::Arc;
@@ -10,26 +10,27 @@ use tower::service_fn;
 
 use super::{Role, Tls, Transport, reach};
 
-/// The longest that connecting may take, handshake included.
+/// The timeout for connecting, including the TLS handshake.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-/// How often an idle connection is asked whether it lives.
+/// The interval between HTTP/2 pings on an idle connection.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(2);
-/// How long the answer may take before the connection is given up.
+/// How long a ping may stay unanswered before the connection is closed.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(4);
-/// Flow-control window of one stream, bytes: enough for 1 MiB pages in flight over 240 ms round trips.
+/// The flow-control window of one stream, in bytes. It is enough to keep 1 MiB pages in flight over 240 ms round trips.
 const STREAM_WINDOW: u32 = 4 << 20;
-/// Flow-control window of the connection, bytes.
+/// The flow-control window of the connection, in bytes.
 const CONNECTION_WINDOW: u32 = 16 << 20;
-/// Largest HTTP/2 frame between processes, bytes: with its head four records of TLS, which leave in one write.
+/// The maximum HTTP/2 frame size between processes, in bytes. With its header, a frame fills four TLS records, which
+/// are sent in one write.
 pub const LINK_FRAME: u32 = (64 << 10) - 9;
 
-/// A channel to the process at `address` (`host:port`), which must have `role` when `tls` is given.
+/// Creates a channel to the process at `address` (`host:port`). With `tls`, the peer must have `role`.
 ///
-/// It connects on first use and again whenever the connection was lost; a call fails with `UNAVAILABLE` at once while
-/// there is none. HTTP/2 pings find a dead peer within 6 s even when nothing else is sent.
+/// The channel connects on first use, and reconnects after the connection is lost. While it cannot connect, calls fail
+/// at once with `UNAVAILABLE`. HTTP/2 pings detect a dead peer within 6 s, even on an idle connection.
 ///
 /// # Errors
-/// When `address` is not `host:port`.
+/// Fails if `address` is not `host:port`.
 pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls>>, role: Role) -> io::Result<Channel> {
     let uri: Uri = format!("http://{address}").parse().map_err(|error| {
         io::Error::new(io::ErrorKind::InvalidInput, format!("invalid address {address:?}, expected host:port: {error}"))

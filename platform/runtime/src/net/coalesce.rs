@@ -1,24 +1,23 @@
-//! Coalesces the items of a stream that become ready at about the same time, so that they leave in one write.
+//! Coalesces the items of a stream that become ready at about the same time, so that they are sent in one write.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use futures_util::{Stream, StreamExt};
 
-/// A stream that, when it is woken, lets all tasks run first that are ready, and then gives whatever they have added to it. Whoever wakes a
-/// writer is rarely the only one with something to write, and each frame costs both ends a system call, a TLS record and a
-/// few wake-ups.
+/// A stream that yields to the other ready tasks after each wake-up, so that they can add their items first. The task
+/// that wakes a writer is rarely the only one with data, and each frame costs both ends a system call, a TLS record and
+/// several wake-ups.
 #[derive(Debug)]
 pub struct Coalesced<S: Stream> {
     items: S,
     /// The first item after a wait, held while the other tasks run.
     first: Option<S::Item>,
-    /// There was nothing when it was read last.
+    /// Whether the previous poll returned `Pending`.
     waited: bool,
 }
 
 impl<S: Stream> Coalesced<S> {
-    /// The same items.
     pub fn new(items: S) -> Coalesced<S> {
         Coalesced { items, first: None, waited: false }
     }
@@ -52,7 +51,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn what_tasks_write_that_are_ready_at_the_same_time_leaves_together() {
+    async fn items_from_ready_tasks_form_one_chunk() {
         let (sender, items) = mpsc::channel(8);
         let mut chunks: ReadyChunks<_> = Coalesced::new(ReceiverStream::new(items)).ready_chunks(8);
         let reader = tokio::spawn(async move {
@@ -63,13 +62,13 @@ mod tests {
             read
         });
         tokio::task::yield_now().await;
-        // This wakes the reader, which stands before the other senders then.
+        // This wakes the reader, which is then scheduled ahead of the other senders.
         sender.try_send(0).expect("there is room");
         for number in 1..4 {
             let sender = sender.clone();
             tokio::spawn(async move { sender.send(number).await });
         }
         drop(sender);
-        assert_eq!(reader.await.expect("it ends"), [vec![0, 1, 2, 3]]);
+        assert_eq!(reader.await.expect("the reader exits"), [vec![0, 1, 2, 3]]);
     }
 }

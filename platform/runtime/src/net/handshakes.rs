@@ -10,18 +10,19 @@ use tokio::time::Instant;
 
 use crate::shares::{Share, Shares};
 
-/// Handshakes that may run at once; further connections wait in the kernel's backlog.
+/// The maximum number of concurrent handshakes. Further connections wait in the kernel's backlog.
 pub const MAX_HANDSHAKES: usize = 256;
-/// Of these, handshakes from one address; further connections from there are closed at once.
+/// The maximum number of concurrent handshakes from one address. Further connections from it are closed at once, or
+/// queued on a public listener.
 pub const MAX_HANDSHAKES_PER_ADDRESS: usize = MAX_HANDSHAKES / 4;
 
-/// Connections from one address that wait for one of these, where a listener is open to everybody: behind an address there may be an
-/// office that comes to work, or comes back after a pause. Further ones are closed at once.
+/// The maximum number of connections from one address that wait for a handshake on a public listener. A whole office
+/// may connect from one address at the same time. Further connections are closed at once.
 const MAX_WAITING_PER_ADDRESS: usize = 1_024;
-/// How long they wait.
+/// How long a queued connection waits for its handshake to start.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// The handshakes of one listener.
+/// The handshake limits of one listener.
 #[derive(Debug)]
 pub(super) struct Handshakes {
     slots: Arc<Semaphore>,
@@ -40,30 +41,30 @@ impl Default for Handshakes {
 }
 
 impl Handshakes {
-    /// Room for one more handshake from `address`; `None` if those under way from there are as many as may be.
+    /// Takes one of the address's handshake shares. Returns `None` if all are in use.
     pub(super) fn share_of(&self, address: &str) -> Option<Share> {
         self.shares.take(host_of(address))
     }
 
-    /// A place among those who wait for that; `None` if they are as many as may be.
+    /// Takes a place in the address's queue for a share. Returns `None` if the queue is full.
     pub(super) fn queue_of(&self, address: &str) -> Option<Share> {
         self.waiting.take(host_of(address))
     }
 
-    /// That room, as soon as it is there; `None` if it takes too long.
+    /// Waits for one of the address's handshake shares. Returns `None` on timeout.
     pub(super) async fn turn_of(&self, address: &str) -> Option<Share> {
         self.shares.wait(host_of(address), Instant::now() + PATIENCE).await
     }
 
-    /// One of all slots, as soon as one is free. Dropping it gives it back. Cancel safe.
+    /// Waits for one of the listener's global slots. Dropping the permit frees the slot. Cancel safe.
     pub(super) async fn slot(&self) -> Option<OwnedSemaphorePermit> {
-        // Never closed, hence never an error.
+        // This cannot fail, because the semaphore is never closed.
         self.slots.clone().acquire_owned().await.ok()
     }
 }
 
-/// Whose share a connection from `address` takes: ports are free to whoever has an address, and so is all of the /64 that an
-/// IPv6 host is given. A transport that knows no IPs has names instead; where all have one name, they share.
+/// Returns the key by which connections from `address` are counted. It omits the port and, for IPv6, everything after
+/// the /64 prefix, because a host can vary both freely. For a transport without IP addresses, it is the host name.
 pub(super) fn host_of(address: &str) -> String {
     match address.parse::<SocketAddr>().map(|socket| socket.ip().to_canonical()) {
         Ok(IpAddr::V4(ip)) => ip.to_string(),
@@ -77,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_makes_no_other_host() {
+    fn host_key_ignores_port_and_ipv6_suffix() {
         for (one, other) in [
             ("10.0.0.1:1", "10.0.0.1:2"),
             ("10.0.0.1:1", "[::ffff:10.0.0.1]:1"),
@@ -99,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_is_bounded_and_comes_back() {
+    fn per_address_shares_are_limited_and_released() {
         let handshakes = Handshakes::default();
         let take = |count: usize| -> Vec<Option<Share>> { (0..count).map(|_| handshakes.share_of("a:1")).collect() };
         let mut held = take(MAX_HANDSHAKES_PER_ADDRESS);

@@ -18,44 +18,42 @@ use super::unadmitted::{AdmissionDeadline, UnadmittedConnections};
 use super::{Admittance, BoxIo, Listener, Role, Tls};
 use crate::turnstile::{PER_ROUND, Turnstile};
 
-/// The longest a handshake may take.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-/// Connections that may wait to be served after their handshakes.
+/// The maximum number of connections that have completed their handshakes and wait to be served.
 const READY: usize = 64;
-/// Pause after a failed accept (no file descriptors left, say), so that it does not spin.
+/// The pause after a failed accept (for example when out of file descriptors), so that the loop does not spin.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
-/// What is known of the other side; every request carries it as an extension.
+/// Information about a connection's peer. Every request carries it as an extension.
 #[derive(Debug, Clone)]
 pub struct PeerInfo {
-    /// The role its certificate names; `None` on plaintext and on public listeners.
+    /// The role in the peer's certificate. `None` on plaintext and public listeners.
     pub role: Option<Role>,
-    /// The office that its certificate names, if any.
+    /// The office in the peer's certificate, if any.
     pub office: Option<String>,
-    /// Whether the connection is encrypted.
     pub encrypted: bool,
-    /// Where it came from.
+    /// The peer's network address.
     pub address: String,
-    /// To say that somebody was admitted; only a public listener asks.
+    /// Used to mark the connection as admitted. Only public listeners require that.
     pub admittance: Admittance,
 }
 
 impl PeerInfo {
-    /// Whether the peer may do what `role` may: its certificate says so, or the listener was made for plaintext, where
-    /// nothing can be known of anybody.
+    /// Returns whether the peer may act as `role`: either its certificate has that role, or the listener is plaintext
+    /// and cannot authenticate any peer.
     pub fn may_act_as(&self, role: Role) -> bool {
         self.role == Some(role) || !self.encrypted
     }
 
-    /// Checks the site at which the peer says that it stands against its certificate.
+    /// Checks the site that the peer claims against the office in its certificate.
     ///
     /// # Errors
-    /// What is wrong, for the peer's operator.
+    /// Returns a message for the peer's operator if they differ.
     pub fn check_site(&self, site: &str) -> Result<(), String> {
         check_site(self.office.as_deref(), site).map_err(|why| format!("the caller's certificate is refused: {why}"))
     }
 
-    /// Whose connections count together with this one.
+    /// Returns the key by which connections from the same host are counted together.
     pub fn host(&self) -> String {
         host_of(&self.address)
     }
@@ -65,17 +63,16 @@ impl PeerInfo {
 pub struct PeerIo {
     io: BoxIo,
     info: PeerInfo,
-    /// While it is a stranger's.
+    /// Set until the client is admitted, on public listeners only.
     patience: Option<AdmissionDeadline>,
 }
 
 impl PeerIo {
-    /// What is known of the other side.
     pub fn info(&self) -> &PeerInfo {
         &self.info
     }
 
-    /// The bare stream, for a caller that itself bounds the time until somebody is admitted.
+    /// Returns the raw stream without the admission deadline. The caller must enforce its own deadline.
     pub fn into_parts(self) -> (BoxIo, PeerInfo) {
         (self.io, self.info)
     }
@@ -87,7 +84,7 @@ impl std::fmt::Debug for PeerIo {
     }
 }
 
-/// The stream of accepted connections; it never ends and never yields an error. Dropping it closes the listener.
+/// The stream of accepted connections. It never ends and never yields an error. Dropping it closes the listener.
 #[derive(Debug)]
 pub struct Incoming {
     ready: mpsc::Receiver<PeerIo>,
@@ -96,13 +93,13 @@ pub struct Incoming {
 }
 
 impl Incoming {
-    /// Counts handshakes that failed or took too long, and connections of an address that had its share of handshakes
-    /// under way, or of strangers; register it with the metrics.
+    /// Returns a counter to register with the metrics. It counts handshakes that failed or timed out, and connections
+    /// that exceeded their address's limit on handshakes or on unadmitted connections.
     pub fn refused(&self) -> Counter {
         self.refused.clone()
     }
 
-    /// Where the listener listens, with the real port.
+    /// Returns the bound address, with the actual port.
     pub fn local_addr(&self) -> &str {
         &self.local
     }
@@ -116,13 +113,13 @@ impl Stream for Incoming {
     }
 }
 
-/// Accepts from `listener` until the result is dropped; every connection does its handshake in a task of its own.
+/// Accepts connections from `listener` until the stream is dropped. Each handshake runs in its own task.
 pub fn incoming(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>) -> Incoming {
     accept(listener, tls, None)
 }
 
-/// The same for a listener that is open to everybody: connections on which nobody is admitted are bounded by their
-/// address, and in time.
+/// Like [`incoming`], for a listener that is open to all clients. Connections without an admitted client are limited
+/// per address and in time.
 pub fn public_incoming(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>) -> Incoming {
     accept(listener, tls, Some(UnadmittedConnections::default()))
 }
@@ -146,7 +143,8 @@ async fn accept_all(
     let turnstile = Turnstile::new(MAX_HANDSHAKES);
     for count in 1_usize.. {
         if count % PER_ROUND == 0 {
-            // A crowd waits in the kernel's backlog, where it delays nobody and none of its deadlines here has begun.
+            // During a burst, connections wait in the kernel's backlog, where they delay no task and their timeouts
+            // have not started.
             tokio::task::yield_now().await;
         }
         let accepted = tokio::select! {
@@ -168,7 +166,8 @@ async fn accept_all(
         };
         let patience = strangers.as_ref().map(|_| admittance.patience());
         let Some(tls) = tls.clone() else {
-            // Without a handshake nobody can be slow: what is not taken yet waits here, and behind it in the backlog.
+            // Without a handshake, no peer can stall this loop. If the channel is full, further connections wait in the
+            // backlog.
             let info = PeerInfo { role: None, office: None, encrypted: false, address, admittance };
             if ready.send(PeerIo { io, info, patience }).await.is_err() {
                 return;
@@ -179,7 +178,7 @@ async fn accept_all(
         let greeting = PendingHandshake { tls, io, info, patience, ready: ready.clone(), refused: refused.clone() };
         let turnstile = turnstile.clone();
         if let Some(share) = handshakes.share_of(&greeting.info.address) {
-            // However many come from one address, they never fill the slots: only several together can make others wait here.
+            // One address cannot fill all slots, so only several addresses together can make this wait.
             let slot = tokio::select! {
                 slot = handshakes.slot() => slot,
                 () = ready.closed() => return,
@@ -207,7 +206,7 @@ async fn accept_all(
     }
 }
 
-/// A connection that has not done its handshake.
+/// A connection whose handshake has not started yet.
 struct PendingHandshake {
     tls: Arc<Tls>,
     io: BoxIo,
@@ -219,7 +218,7 @@ struct PendingHandshake {
 
 impl PendingHandshake {
     async fn go_on(self, turnstile: &Turnstile) {
-        // There is a place for each handshake under way. Its time begins with its turn.
+        // The turnstile has a place for every handshake slot, so this cannot fail. The timeout starts only afterwards.
         turnstile.pass().await;
         let Self { tls, io, mut info, patience, ready, refused } = self;
         match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(io)).await {
@@ -227,7 +226,7 @@ impl PendingHandshake {
                 if let Some(holder) = holder {
                     (info.role, info.office) = (Some(holder.role), holder.office);
                 }
-                // Nobody listens any more: the connection closes with the stream.
+                // If the receiver is gone, the connection is dropped and closes.
                 let _ = ready.send(PeerIo { io, info, patience }).await;
             }
             Ok(Err(error)) => {
@@ -241,7 +240,7 @@ impl PendingHandshake {
         }
     }
 
-    /// Closes the connection.
+    /// Counts the refusal, and closes the connection.
     fn refuse(self, why: &str) {
         self.refused.inc();
         tracing::debug!(address = %self.info.address, "{why}");
@@ -259,7 +258,7 @@ impl Connected for PeerIo {
 impl AsyncRead for PeerIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         match self.patience.as_mut().map(|patience| patience.poll(cx)) {
-            // As if it had ended: what is being answered is answered.
+            // Report end of file, so that responses in progress are still sent.
             Some(Poll::Ready(true)) => return Poll::Ready(Ok(())),
             Some(Poll::Ready(false)) => self.patience = None,
             Some(Poll::Pending) | None => {}

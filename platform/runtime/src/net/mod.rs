@@ -1,7 +1,7 @@
-//! The network as a seam: connecting, listening, and the identity of the peer.
+//! An injectable network layer: connecting, listening, and identifying the peer.
 //!
-//! The product uses [`TcpTransport`]; a simulation brings its own [`Transport`]. TLS, HTTP/2 and roles are laid over
-//! whatever stream the transport yields, so that they run in simulations as well.
+//! The product uses [`TcpTransport`], and a simulation supplies its own [`Transport`]. TLS, HTTP/2 and roles are
+//! layered over the transport's streams, so they also run in simulations.
 
 mod channel;
 mod coalesce;
@@ -39,18 +39,17 @@ pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Io for T {}
 
-/// A boxed byte stream.
 pub type BoxIo = Box<dyn Io>;
 
-/// Makes connections and listeners. Addresses are `host:port`.
+/// Opens connections and listeners. Addresses are `host:port`.
 pub trait Transport: Send + Sync + 'static {
-    /// Connects to `address`, resolving its name anew each time.
+    /// Connects to `address`, resolving its name on every call.
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxIo>>;
 
-    /// Listens on `address`; port 0 picks a free one.
+    /// Listens on `address`. Port 0 selects a free port.
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>>;
 
-    /// Where connections to `address` really go, if that is another address.
+    /// Returns the address to which connections for `address` are redirected, if any.
     fn way_to(&self, _address: &str) -> Option<&str> {
         None
     }
@@ -58,26 +57,25 @@ pub trait Transport: Send + Sync + 'static {
 
 /// Accepts connections.
 pub trait Listener: Send + 'static {
-    /// The next connection and the address it came from. Cancel safe.
+    /// Returns the next connection and its peer's address. Cancel safe.
     fn accept(&mut self) -> BoxFuture<'_, io::Result<(BoxIo, String)>>;
 
-    /// Where it listens, with the real port.
+    /// Returns the bound address, with the actual port.
     fn local_addr(&self) -> String;
 }
 
-/// What a certificate entitles its holder to be, by a DNS subject alternative name.
+/// The role that a certificate grants its holder, through a DNS subject alternative name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Role {
-    /// Keeps shards.
+    /// Stores replicas of shards.
     Node,
-    /// Speaks for people.
+    /// Acts on behalf of users.
     Router,
-    /// Reads the whole record.
+    /// Reads the whole audit log.
     Worker,
 }
 
 impl Role {
-    /// Every role.
     pub const ALL: [Self; 3] = [Self::Node, Self::Router, Self::Worker];
 
     /// The DNS name that a certificate of this role carries.

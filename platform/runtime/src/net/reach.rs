@@ -1,7 +1,7 @@
-//! The setting `reach`: how this process gets to addresses that nodes advertise.
+//! The `reach` setting, which maps the addresses that nodes advertise to the addresses that this process connects to.
 //!
-//! A caller tells the line that it went by in its `user-agent`, and the node compares it with the address that it
-//! advertises. So a line that leads to another node is refused by name, whoever calls and whatever for.
+//! A caller sends the entry that it used in its `user-agent`, and the node compares it with its own advertised address.
+//! So an entry that leads to the wrong node is refused for every caller and method, with an error that names the entry.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,33 +12,33 @@ use tonic::metadata::{MetadataMap, MetadataValue};
 
 use super::{BoxFuture, BoxIo, Listener, Transport};
 
-/// What stands before the line in a `user-agent`.
+/// The text that precedes the entry in a `user-agent`.
 const AGENT: &str = "hansard (reach ";
-/// The header that marks the refusal of a line.
+/// The response header that marks a refusal caused by a wrong entry.
 const WRONG_REACH: &str = "hansard-wrong-reach";
 
-/// Why lines of `reach` cannot be used.
+/// An invalid `reach` setting.
 #[derive(Debug, thiserror::Error)]
 pub enum ReachError {
-    /// A line is not two addresses.
+    /// An entry does not consist of two addresses.
     #[error("invalid reach entry {0:?}: expected ADVERTISED=HOST:PORT, such as node3.example.com:7400=10.1.0.7:7400")]
     Malformed(String),
-    /// Two lines are for one address.
+    /// Two entries have the same advertised address.
     #[error("reach has two entries for {0}; remove one")]
     Twice(String),
 }
 
-/// A transport that connects to other addresses than the advertised ones, where a line says so.
+/// A transport that redirects advertised addresses according to the `reach` setting.
 pub struct Reach {
     inner: Arc<dyn Transport>,
     ways: BTreeMap<String, String>,
 }
 
 impl Reach {
-    /// Wraps `inner`; each line is `ADVERTISED=HOST:PORT`.
+    /// Wraps `inner`. Each entry is `ADVERTISED=HOST:PORT`.
     ///
     /// # Errors
-    /// [`ReachError`] names the line.
+    /// Fails if an entry is malformed or duplicated.
     pub fn new(inner: Arc<dyn Transport>, lines: &[String]) -> Result<Self, ReachError> {
         let mut ways = BTreeMap::new();
         for line in lines {
@@ -78,16 +78,15 @@ fn is_address(text: &str) -> bool {
     text.rsplit_once(':').is_some_and(|(host, port)| is_host(host) && port.parse::<u16>().is_ok_and(|port| port != 0))
 }
 
-/// The `user-agent` of calls that go to `advertised` by `way`.
+/// Returns the `user-agent` for calls to `advertised` that are redirected to `target`.
 pub(super) fn user_agent(advertised: &str, way: &str) -> String {
     format!("{AGENT}{advertised}={way})")
 }
 
-/// Refuses a call that came by a line of `reach` which is for another address than the one that the node `name`
-/// advertises.
+/// Refuses a call whose `reach` entry is for an address other than `advertised`, the address of this node (`name`).
 ///
 /// # Errors
-/// The refusal, which names the line.
+/// Returns a `FAILED_PRECONDITION` status that names the entry.
 pub fn check_reach(headers: &MetadataMap, name: &str, advertised: &str) -> Result<(), Status> {
     let line = || headers.get("user-agent")?.to_str().ok()?.strip_prefix(AGENT)?.split_once(')')?.0.split_once('=');
     let Some((meant, way)) = line().filter(|(meant, _)| *meant != advertised) else { return Ok(()) };
@@ -99,7 +98,8 @@ pub fn check_reach(headers: &MetadataMap, name: &str, advertised: &str) -> Resul
     Err(refusal)
 }
 
-/// Whether this is the refusal of [`check_reach`], which lasts until somebody corrects a setting.
+/// Returns whether `status` is a refusal from [`check_reach`]. Retrying does not help until an operator corrects the
+/// setting.
 pub fn is_wrong_reach(status: &Status) -> bool {
     status.metadata().contains_key(WRONG_REACH)
 }
@@ -116,7 +116,7 @@ mod tests {
 
     // Promise bad-input-is-refused.
     #[test]
-    fn a_line_is_two_addresses_and_the_only_one_for_the_first() {
+    fn malformed_and_duplicate_entries_are_rejected() {
         let good = reach(&["n3.acme:7400 = 10.1.0.7:7400", "[fd00::1]:7400=[::1]:1"]).unwrap();
         assert_eq!(good.way_to("n3.acme:7400"), Some("10.1.0.7:7400"));
         assert_eq!(good.way_to("10.1.0.7:7400"), None);

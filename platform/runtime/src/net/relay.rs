@@ -17,19 +17,18 @@ use super::{BoxFuture, BoxIo, Listener, Role, Tls, Transport, channel, tunnel};
 pub const RELAY_PERIOD: Duration = Duration::from_millis(500);
 /// How many direct probes in a row must succeed before a relay is dropped, so that a flapping link stays bypassed.
 const STABLE_PROBES: u32 = 10;
-/// The most reviews between two searches for a relay to a node that stays down.
+/// The maximum number of reviews between two searches for a relay to a node that stays down.
 const MAX_BACKOFF: usize = 8;
-/// The first bytes of an HTTP/2 client. A server answers with its settings.
+/// The first bytes that an HTTP/2 client sends. A server responds with its settings.
 const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 /// A node at another site.
 #[derive(Clone, Debug)]
 pub struct RemoteNode {
-    /// Its advertised address.
+    /// The node's advertised address.
     pub address: String,
-    /// Its site.
     pub site: String,
-    /// This process has a working connection to it, direct or relayed.
+    /// Whether this process has a working connection to the node, direct or relayed.
     pub is_up: bool,
 }
 
@@ -37,7 +36,7 @@ pub struct RemoteNode {
 pub struct Relayed {
     direct: Arc<dyn Transport>,
     tls: Option<Arc<Tls>>,
-    /// By the target's address.
+    /// The active routes, by target address.
     routes: Mutex<BTreeMap<String, Route>>,
 }
 
@@ -56,14 +55,14 @@ impl Route {
     }
 }
 
-/// What earlier reviews found out about a node.
+/// The results of earlier reviews of a node.
 #[derive(Clone, Copy, Default)]
 struct Probes {
-    /// Reviews in a row in which it was down and had no relay.
+    /// The number of consecutive reviews in which the node was down and had no relay.
     down: usize,
-    /// Searches for a relay. Each tries the next candidate.
+    /// The number of searches for a relay so far. Each search tries the next candidate.
     searches: usize,
-    /// Direct probes in a row that succeeded.
+    /// The number of consecutive successful direct probes.
     direct: u32,
 }
 
@@ -78,7 +77,7 @@ impl Relayed {
         &*self.direct
     }
 
-    /// The address of the node that relays connections to this address.
+    /// Returns the address of the node that relays connections to `address`, if any.
     pub fn relay_to(&self, address: &str) -> Option<String> {
         self.routes().get(address).map(|route| route.relay.clone())
     }
@@ -137,7 +136,8 @@ impl Relayed {
         }
     }
 
-    /// Whether the node answers in time. An accepted connection proves nothing, because a proxy may have accepted it.
+    /// Returns whether the node responds in time. An accepted connection is not enough, because a proxy may have
+    /// accepted it.
     async fn probe(&self, connecting: BoxFuture<'static, io::Result<BoxIo>>, address: &str) -> bool {
         let handshake = async {
             let mut io = connecting.await?;

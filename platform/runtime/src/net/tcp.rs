@@ -1,4 +1,4 @@
-//! Plain TCP.
+//! The TCP transport.
 
 use std::io;
 use std::time::Duration;
@@ -13,12 +13,12 @@ use super::{BoxFuture, BoxIo, Listener, Transport};
 const KEEPALIVE_IDLE: Duration = Duration::from_secs(30);
 /// Time between TCP keepalive probes.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
-/// Unanswered probes after which the kernel gives a connection up.
+/// The number of unanswered probes after which the kernel closes a connection.
 const KEEPALIVE_PROBES: u32 = 3;
-/// Connections that may wait to be accepted; the kernel allows no more than its `net.core.somaxconn`. Beyond it a
-/// client hears nothing, and tries again after a second or more.
+/// The listen backlog, which the kernel caps at `net.core.somaxconn`. When it is full, a client gets no response, and
+/// retries after a second or more.
 const BACKLOG: i32 = 65_535;
-/// Whether accepted sockets have the options of their listener, which saves five system calls for each.
+/// Whether accepted sockets inherit their listener's options, which saves five system calls per connection.
 const INHERITS_OPTIONS: bool = cfg!(target_os = "linux");
 
 /// Connections over the operating system's TCP, without Nagle's delay and with keepalive probes.
@@ -75,7 +75,7 @@ async fn bind(address: &str) -> io::Result<TcpListener> {
     let listener = TcpListener::bind(address).await?;
     let socket = SockRef::from(&listener);
     prepare(&socket)?;
-    // Listening again changes only the backlog, which was 128.
+    // Calling `listen` again only changes the backlog, whose default is 128.
     socket.listen(BACKLOG)?;
     Ok(listener)
 }
@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_byte_goes_through() {
+    async fn connected_streams_transfer_a_byte() {
         let mut listener = TcpTransport.listen("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr();
         let mut near = TcpTransport.connect(&address).await.unwrap();
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_taken_address_is_named() {
+    async fn bind_error_names_the_address() {
         let listener = TcpTransport.listen("127.0.0.1:0").await.unwrap();
         let error = TcpTransport.listen(&listener.local_addr()).await.err().unwrap();
         assert!(error.to_string().contains(&listener.local_addr()), "{error}");

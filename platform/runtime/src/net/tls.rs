@@ -1,5 +1,5 @@
-//! Mutual TLS between processes, and server-side TLS for people's clients. Certificates are reloaded when their files
-//! change; established connections keep the ones they began with.
+//! Mutual TLS between processes, and server-side TLS for users' clients. Certificates are reloaded when their files
+//! change. Established connections keep the certificates with which they were opened.
 
 use std::io;
 use std::path::PathBuf;
@@ -18,64 +18,57 @@ use super::tls_files::TlsFiles;
 use super::tls_names::{RoleVerifier, office_of, server_name};
 use super::{BoxIo, Role, TlsPaths};
 
-/// Seconds of a day.
 const DAY_S: u64 = 86_400;
 
-/// From so many days before its end on, the log says that a certificate has to be renewed.
+/// The number of days before a certificate expires at which warnings start.
 const WARN_DAYS: u64 = 14;
 
-/// How often the log says so.
+/// The interval between expiry warnings.
 const WARN_EVERY: Duration = Duration::from_secs(DAY_S);
 
-/// How often the files are read, at most: a few KiB each.
+/// The minimum interval between checks for changed files. Each check reads a few KiB.
 const RELOAD_EVERY: Duration = Duration::from_secs(1);
 
-/// Both ends are ours. People's clients may be older, and speak 1.2.
+/// Links between processes use only TLS 1.3. Users' clients may be older, and may also use TLS 1.2.
 const BETWEEN_PROCESSES: &[&SupportedProtocolVersion] = &[&rustls::version::TLS13];
 
-/// What one read takes from a connection between processes, bytes; by itself TLS would take 4 KiB at a time.
+/// The read buffer size for links between processes. Without it, rustls would read 4 KiB at a time.
 const READ: usize = 64 << 10;
 
 /// Why a TLS identity cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
-    /// A file is missing or is not what it should be.
+    /// A file is missing, unreadable or invalid.
     #[error("cannot use {path}: {reason}")]
     Read {
-        /// The file.
         path: PathBuf,
-        /// What is wrong with it.
         reason: String,
     },
-    /// The pieces do not fit together.
+    /// The certificate, key and CA files do not form a usable identity.
     #[error("the TLS identity in {cert} is not usable: {reason}; check that the key belongs to the certificate")]
     Identity {
-        /// The certificate's file.
         cert: PathBuf,
-        /// What is wrong.
         reason: String,
     },
-    /// Whoever is shown the certificate would refuse it.
+    /// Peers would refuse the certificate.
     #[error("peers will refuse the certificate in {cert}: {reason}")]
     Refused {
-        /// The certificate's file.
         cert: PathBuf,
-        /// Why.
         reason: String,
     },
 }
 
-/// The HTTP that a listener speaks. Its handshakes offer no other: what they agree on is what must then be spoken.
+/// The HTTP version of a listener. ALPN offers only this version, because the client must use the negotiated one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Http {
-    /// 1.1, for WebSocket.
+    /// HTTP/1.1, for WebSocket.
     One,
-    /// 2, for gRPC.
+    /// HTTP/2, for gRPC.
     Two,
 }
 
 impl Http {
-    /// Its name in a handshake.
+    /// Returns the ALPN protocol id.
     const fn alpn(self) -> &'static [u8] {
         match self {
             Self::One => b"http/1.1",
@@ -84,16 +77,15 @@ impl Http {
     }
 }
 
-/// What a certificate says of its holder.
+/// The role and office that a certificate gives its holder.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
-    /// What it may be.
     pub role: Role,
-    /// Where it stands, if the certificate says.
+    /// `None` if the certificate names no office.
     pub office: Option<String>,
 }
 
-/// A TLS identity: what this process shows, and whom it believes. Share it in an [`Arc`].
+/// A TLS identity: this process's certificate and key, and the CAs that it trusts. Share it in an [`Arc`].
 #[derive(Debug)]
 pub struct Tls {
     paths: TlsPaths,
@@ -104,42 +96,42 @@ pub struct Tls {
 #[derive(Debug)]
 struct State {
     loaded: Loaded,
-    /// What it was loaded from.
+    /// The file contents from which `loaded` was built.
     files: TlsFiles,
     looked: Instant,
-    /// When the log was last told of an end that is near.
+    /// When the expiry was last checked for a warning.
     warned: Option<Instant>,
 }
 
-/// When an identity's certificates end, Unix time; none where that can't be read.
+/// When an identity's certificates expire, in Unix seconds. A field is `None` if the date cannot be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Expiry {
-    /// The certificate that this process shows.
+    /// The expiry of this process's own certificate.
     pub own_s: Option<u64>,
-    /// The last to end of the authorities that it believes: others may be there for a change of authorities.
+    /// The latest expiry among the trusted CAs. Older CAs may only be listed for a rotation.
     pub authority_s: Option<u64>,
 }
 
 #[derive(Debug, Clone)]
 struct Loaded {
     server: Arc<ServerConfig>,
-    /// Absent for a public listener, which never connects.
+    /// `None` for a public listener, which never opens connections.
     client: Option<Arc<ClientConfig>>,
 }
 
 impl Tls {
-    /// Reads and checks the files, for gRPC.
+    /// Loads and validates an identity for gRPC.
     ///
     /// # Errors
-    /// [`TlsError`] says which file is wrong and how.
+    /// The [`TlsError`] names the invalid file and the problem.
     pub fn load(paths: &TlsPaths) -> Result<Arc<Self>, TlsError> {
         Self::load_for(paths, Http::Two)
     }
 
-    /// The same for a listener that speaks this.
+    /// Loads and validates an identity for a listener that speaks `http`.
     ///
     /// # Errors
-    /// As [`Tls::load`].
+    /// See [`Tls::load`].
     pub fn load_for(paths: &TlsPaths, http: Http) -> Result<Arc<Self>, TlsError> {
         let files = paths.read()?;
         let state = State { loaded: load(paths, &files, http)?, files, looked: Instant::now(), warned: None };
@@ -148,17 +140,17 @@ impl Tls {
         Ok(Arc::new(tls))
     }
 
-    /// When the certificates in use end.
+    /// Returns when the certificates in use expire.
     pub fn ends(&self) -> Expiry {
         self.current();
         self.lock().files.ends()
     }
 
-    /// Takes the server's side of a handshake on `io`. Under a mutual identity the client must show a certificate of
-    /// one role; what that says is returned.
+    /// Performs the server side of a handshake on `io`. With mutual TLS, the client's certificate must name exactly one
+    /// role, and its role and office are returned.
     ///
     /// # Errors
-    /// When the handshake fails, or the certificate names no role, or several roles or offices.
+    /// Fails if the handshake fails, or if the certificate names no role, several roles or several offices.
     pub async fn accept(&self, io: BoxIo) -> io::Result<(BoxIo, Option<Holder>)> {
         let server = self.current().server;
         let io = if self.paths.ca.is_some() { buffered(io) } else { io };
@@ -167,11 +159,11 @@ impl Tls {
         Ok((Box::new(stream), holder))
     }
 
-    /// Takes the client's side of a handshake on `io` with the server that advertises `address`, which must show a
-    /// certificate of `role`.
+    /// Performs the client side of a handshake on `io` with the server that advertises `address`. The server's
+    /// certificate must have `role`.
     ///
     /// # Errors
-    /// When the handshake fails, or the server has another role.
+    /// Fails if the handshake fails, or if the server has another role.
     pub async fn connect(&self, io: BoxIo, address: &str, role: Role) -> io::Result<BoxIo> {
         let Some(client) = self.current().client else {
             return Err(io::Error::other("a public TLS identity cannot open connections; configure a CA file"));
@@ -180,7 +172,7 @@ impl Tls {
         Ok(Box::new(TlsConnector::from(client).connect(name, buffered(io)).await?))
     }
 
-    /// The newest usable state of the files.
+    /// Returns the newest usable configuration, reloading the files if a check is due.
     fn current(&self) -> Loaded {
         let mut state = self.lock();
         if state.looked.elapsed() >= RELOAD_EVERY {
@@ -197,7 +189,7 @@ impl Tls {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Says that this process's own certificate has ended, or will soon. Others say no more than that they refuse it.
+    /// Logs if this process's own certificate has expired or expires soon. Peers only report that they refuse it.
     fn warn(&self, state: &mut State) {
         state.warned = Some(Instant::now());
         let Some(end_s) = state.files.ends().own_s else { return };
@@ -212,8 +204,8 @@ impl Tls {
         }
     }
 
-    /// Files that changed but do not fit together (a certificate whose key is still being written) leave the old state
-    /// in use, and are read again at the next look.
+    /// Reloads the files if they have changed. If they are inconsistent, for example while the key is still being
+    /// written, the old configuration stays in use until the next check.
     fn reload(&self, state: &mut State) {
         let changed = match self.paths.read() {
             Ok(files) if files == state.files => return,
@@ -256,8 +248,8 @@ fn load(paths: &TlsPaths, files: &TlsFiles, http: Http) -> Result<Loaded, TlsErr
         .map_err(|error| unusable(error.to_string()))?;
     server.alpn_protocols = vec![http.alpn().to_vec()];
     if !mutual {
-        // Clients keep what they need to resume, so any number of them can. The keys of their tickets never leave this
-        // process, change every six hours, and end with the certificate.
+        // With session tickets, clients store their own resumption state, so any number of them can resume. The ticket
+        // keys never leave this process, rotate every six hours, and are replaced when the certificate is.
         server.ticketer = aws_lc_rs::Ticketer::new().map_err(|error| unusable(error.to_string()))?;
     }
 

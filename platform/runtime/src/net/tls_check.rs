@@ -15,15 +15,14 @@ use super::tls::holder_of;
 use super::tls_names::{check_site, office_of};
 use super::{Role, Tls, TlsError, TlsPaths};
 
-/// Seconds of a day.
 const DAY: u64 = 86_400;
 
 impl TlsPaths {
-    /// Checks that the files are there and fit together, and that the certificate counts now: that of a mutual identity as one of
-    /// `role`, for its own authorities.
+    /// Checks that the files exist and match, and that the certificate is currently valid. For mutual TLS, also checks
+    /// that the configured CAs accept the certificate for `role`.
     ///
     /// # Errors
-    /// [`TlsError`] says which file is wrong and how.
+    /// The [`TlsError`] names the invalid file and the problem.
     pub fn check(&self, role: Role) -> Result<(), TlsError> {
         Tls::load(self)?;
         let files = self.read()?;
@@ -35,10 +34,10 @@ impl TlsPaths {
         }
     }
 
-    /// Checks that the certificate names no other office than `site`.
+    /// Checks that the certificate names either `site` as its office, or no office.
     ///
     /// # Errors
-    /// [`TlsError`] says what to set.
+    /// The [`TlsError`] says how to correct the setting.
     pub fn check_site(&self, site: &str) -> Result<(), TlsError> {
         let refused = |reason| TlsError::Refused { cert: self.cert.clone(), reason };
         let office = office_of(&self.read()?.chain()?[0]).map_err(|error| refused(error.to_string()))?;
@@ -46,7 +45,7 @@ impl TlsPaths {
     }
 }
 
-/// As both ends of a connection between processes do it.
+/// Verifies the chain as both a server and a client certificate, as peer processes do.
 fn mutual(chain: &[CertificateDer<'_>], roots: Arc<RootCertStore>, role: Role, now: UnixTime) -> Result<(), Error> {
     let provider = Arc::new(aws_lc_rs::default_provider());
     let unusable = |error: rustls::server::VerifierBuilderError| Error::General(error.to_string());
@@ -59,7 +58,8 @@ fn mutual(chain: &[CertificateDer<'_>], roots: Arc<RootCertStore>, role: Role, n
     holder_of(Some(chain)).map(|_| ()).map_err(|error| Error::General(error.to_string()))
 }
 
-/// Which authorities people's clients trust is not known here, but a certificate's dates are looked at before its issuer.
+/// Checks only the validity period, because the CAs that users' clients trust are not known here. This works because
+/// rustls checks the dates before the issuer.
 fn dates(chain: &[CertificateDer<'_>], file: &Path, now: UnixTime) -> Result<Result<(), Error>, TlsError> {
     let unusable = |error: Error| TlsError::Read { path: file.to_owned(), reason: error.to_string() };
     Ok(match judged_alone(&chain[0], now).map_err(unusable)? {
@@ -75,7 +75,7 @@ fn dates(chain: &[CertificateDer<'_>], file: &Path, now: UnixTime) -> Result<Res
     })
 }
 
-/// What a client says of a certificate at some time that trusts nothing but this one.
+/// Verifies a certificate at time `at`, with only the certificate itself as a trusted root.
 fn judged_alone(certificate: &CertificateDer<'_>, at: UnixTime) -> Result<Result<(), Error>, Error> {
     let mut roots = RootCertStore::empty();
     roots.add(certificate.clone())?;
@@ -86,9 +86,9 @@ fn judged_alone(certificate: &CertificateDer<'_>, at: UnixTime) -> Result<Result
     Ok(verifier.verify_server_cert(certificate, &[], &anybody, &[], at).map(|_| ()))
 }
 
-/// When a certificate ends, Unix time; none if it can't be read.
+/// Returns when a certificate expires in Unix seconds, or `None` if it cannot be parsed.
 pub(super) fn end_of(certificate: &CertificateDer<'_>) -> Option<u64> {
-    // At the end of time every certificate has expired, and who says so says since when.
+    // Verifying at the maximum time always fails with an expiry error, which contains the expiry date.
     let end_of_time = UnixTime::since_unix_epoch(Duration::from_secs(u64::MAX));
     match judged_alone(certificate, end_of_time) {
         Ok(Err(Error::InvalidCertificate(CertificateError::ExpiredContext { not_after, .. }))) => {

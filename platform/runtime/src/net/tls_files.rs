@@ -1,4 +1,4 @@
-//! The PEM files of a TLS identity, and what they hold.
+//! Reads and parses the PEM files of a TLS identity.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use super::tls::Expiry;
 use super::tls_check::end_of;
 use crate::text;
 
-/// Where a TLS identity is kept, all PEM.
+/// The paths of a TLS identity's PEM files.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TlsPaths {
@@ -22,24 +22,23 @@ pub struct TlsPaths {
     pub cert: PathBuf,
     /// The private key of the leaf.
     pub key: PathBuf,
-    /// The authorities that the other side's certificate must come from. Absent only for a public listener, which asks
-    /// its clients for no certificate.
+    /// The CAs that must have issued the peer's certificate. Absent only for a public listener, which does not request
+    /// client certificates.
     #[serde(default)]
     pub ca: Option<PathBuf>,
 }
 
 impl TlsPaths {
-    /// A mutual identity.
+    /// Returns the paths of an identity for mutual TLS.
     pub fn mutual(cert: impl Into<PathBuf>, key: impl Into<PathBuf>, ca: impl Into<PathBuf>) -> Self {
         Self { cert: cert.into(), key: key.into(), ca: Some(ca.into()) }
     }
 
-    /// A public listener's identity.
+    /// Returns the paths of a public listener's identity.
     pub fn public(cert: impl Into<PathBuf>, key: impl Into<PathBuf>) -> Self {
         Self { cert: cert.into(), key: key.into(), ca: None }
     }
 
-    /// Reads the files.
     pub(super) fn read(&self) -> Result<TlsFiles, TlsError> {
         Ok(TlsFiles {
             cert: PemFile::read(&self.cert)?,
@@ -49,8 +48,8 @@ impl TlsPaths {
     }
 }
 
-/// What the files of an identity held at one time. Two are equal if the files' content is: their times and lengths may
-/// stay as they were, or go back, when others take their places.
+/// A snapshot of an identity's files. Snapshots are compared by content, because a replaced file can have the same
+/// length and the same or an earlier modification time.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct TlsFiles {
     cert: PemFile,
@@ -115,7 +114,7 @@ impl PemFile {
     }
 }
 
-/// Without the content: it may be a private key.
+/// Omits the content, which may be a private key.
 impl fmt::Debug for PemFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{:?}", self.path)

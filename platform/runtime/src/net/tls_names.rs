@@ -1,5 +1,5 @@
-//! The DNS names of handshakes between processes: the one that a client sends, for gateways to route by, and the one by
-//! which a certificate says where its holder stands.
+//! The DNS names in handshakes between processes: the server name (SNI) by which gateways route, and the certificate
+//! name that gives the holder's office.
 
 use std::io;
 use std::sync::Arc;
@@ -12,11 +12,11 @@ use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
 
 use super::Role;
 
-/// What follows the office in the name that a certificate may have beside its role's.
+/// The suffix of a certificate's optional office name.
 const OFFICE: &str = ".office.hansard.internal";
 
-/// The name that is sent to the process at `address`: `HOST.PORT.node.hansard.internal` (ADR 32). Where that is no DNS
-/// name, as with IPv6, it is the role's name alone.
+/// Returns the server name to send to the process at `address`: `HOST.PORT.node.hansard.internal` (ADR 32). If that is
+/// not a valid DNS name, as with IPv6, returns only the role's name.
 pub(super) fn server_name(address: &str, role: Role) -> io::Result<ServerName<'static>> {
     let routed = address
         .rsplit_once(':')
@@ -27,7 +27,8 @@ pub(super) fn server_name(address: &str, role: Role) -> io::Result<ServerName<'s
     }
 }
 
-/// Demands of a server the name of the role that the sent name ends in: certificates name roles, not hosts.
+/// Verifies a server's certificate against the role at the end of the server name, because certificates name roles
+/// instead of hosts.
 #[derive(Debug)]
 pub(super) struct RoleVerifier(pub(super) Arc<WebPkiServerVerifier>);
 
@@ -70,7 +71,7 @@ impl ServerCertVerifier for RoleVerifier {
     }
 }
 
-/// The DNS name by which a certificate says that its holder stands in this office.
+/// Returns the DNS name that ties a certificate to `office`.
 pub fn office_name(office: &str) -> String {
     format!("{office}{OFFICE}")
 }
@@ -78,7 +79,7 @@ pub fn office_name(office: &str) -> String {
 /// The office that a certificate names, in lower case.
 pub(super) fn office_of(leaf: &CertificateDer<'_>) -> io::Result<Option<String>> {
     let leaf = ParsedCertificate::try_from(leaf).map_err(io::Error::other)?;
-    // rustls lists a certificate's names only when it says that another one is not among them.
+    // rustls exposes a certificate's names only in the error for a name mismatch, so provoke that error.
     let absent = ServerName::try_from("absent").map_err(io::Error::other)?;
     let Err(Error::InvalidCertificate(CertificateError::NotValidForNameContext { presented, .. })) =
         verify_server_name(&leaf, &absent)
@@ -93,7 +94,8 @@ pub(super) fn office_of(leaf: &CertificateDer<'_>) -> io::Result<Option<String>>
     }
 }
 
-/// Whether a process may say that it stands at `site` if its certificate names this office, or none.
+/// Checks that a process whose certificate names `office` may use `site`. A certificate without an office allows any
+/// site.
 pub(super) fn check_site(office: Option<&str>, site: &str) -> Result<(), String> {
     match office {
         Some(office) if !office.eq_ignore_ascii_case(site) => Err(format!(
@@ -110,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_name_that_is_sent_has_the_advertised_address() {
+    fn server_name_contains_the_advertised_address() {
         let name = |address| server_name(address, Role::Node).unwrap().to_str().into_owned();
         assert_eq!(name("node3.blr.acme:7400"), "node3.blr.acme.7400.node.hansard.internal");
         assert_eq!(name("node3.blr.acme.:7400"), "node3.blr.acme.7400.node.hansard.internal");

@@ -12,11 +12,12 @@ use tokio::time::{Sleep, sleep};
 use super::handshakes::host_of;
 use crate::shares::{Share, Shares};
 
-/// Connections of strangers from one address; further ones are closed at once. Some 100 MiB where nothing is encrypted:
-/// a crowd that comes back through one proxy is admitted far faster than that.
+/// The maximum number of unadmitted connections from one address. Further connections are closed at once. This many
+/// take about 100 MiB without TLS. Clients that reconnect through one proxy are admitted much too fast to reach the
+/// limit.
 pub const MAX_STRANGERS_PER_ADDRESS: usize = 8_192;
-/// How long a connection may be a stranger's: three times as long as a hello may take, and longer than probes leave
-/// between them.
+/// How long a connection may stay unadmitted. This is three times the timeout for a hello, and longer than the interval
+/// between health probes.
 pub const STRANGER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Counts one listener's unadmitted connections by address.
@@ -30,7 +31,7 @@ pub struct Admittance(Arc<AdmittanceState>);
 #[derive(Debug, Default)]
 struct AdmittanceState {
     is: AtomicBool,
-    /// It may stay, though nobody was admitted.
+    /// Whether the connection may stay open although no client was admitted.
     stays: AtomicBool,
     share: Mutex<Option<Share>>,
 }
@@ -48,7 +49,7 @@ impl Default for UnadmittedConnections {
 }
 
 impl UnadmittedConnections {
-    /// Takes a connection in; `None` if the address has as many strangers as may be.
+    /// Registers a new connection. Returns `None` if the address has reached its limit of unadmitted connections.
     pub(super) fn take(&self, address: &str) -> Option<Admittance> {
         let share = Mutex::new(Some(self.0.take(host_of(address))?));
         Some(Admittance(Arc::new(AdmittanceState { share, ..AdmittanceState::default() })))
@@ -56,14 +57,15 @@ impl UnadmittedConnections {
 }
 
 impl Admittance {
-    /// Somebody was admitted: the connection may stay, and is nobody's share any more.
+    /// Marks the client as admitted. The connection may stay open, and no longer counts towards its address's limit.
     pub fn admit(&self) {
         if !self.0.is.swap(true, Ordering::Relaxed) {
             self.0.share.lock().unwrap_or_else(PoisonError::into_inner).take();
         }
     }
 
-    /// A request was answered on it: the connection may wait for the next one, as those of load balancers do. It goes on counting as a stranger's.
+    /// Lets the connection stay open for further requests after one was answered, as load balancers expect. It still
+    /// counts as unadmitted.
     pub fn keep(&self) {
         self.0.stays.store(true, Ordering::Relaxed);
     }
@@ -74,7 +76,7 @@ impl Admittance {
 }
 
 impl AdmissionDeadline {
-    /// Ready once there is nothing more to wait for. True: it was in vain.
+    /// Returns `true` once the deadline has passed, or `false` if the connection was admitted or may stay open.
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
         let admitted = &self.admittance.0;
         if admitted.is.load(Ordering::Relaxed) || admitted.stays.load(Ordering::Relaxed) {

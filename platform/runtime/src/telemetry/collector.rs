@@ -1,4 +1,4 @@
-//! Chooses the OTLP collector for spans, and its protocol: from our own setting, or else from OpenTelemetry's
+//! Chooses the OTLP collector for spans and its protocol, from Hansard's own setting or else from OpenTelemetry's
 //! environment variables.
 
 use std::path::PathBuf;
@@ -8,37 +8,38 @@ use std::path::PathBuf;
 pub(super) enum Protocol {
     /// OTLP over gRPC.
     Grpc,
-    /// Protobuf over HTTP, each batch a POST.
+    /// Protobuf over HTTP, with one POST per batch.
     Http,
 }
 
-/// Where spans go.
+/// The destination of exported spans.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Collector {
     pub(super) endpoint: String,
     pub(super) protocol: Protocol,
-    /// The authorities that the certificate of an https collector must come from, PEM; the machine's if there is none.
+    /// A PEM file of the CAs for an https collector. Defaults to the system's CAs.
     pub(super) roots: Option<PathBuf>,
 }
 
 /// The collector that the settings select, and warnings about them.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct CollectorChoice {
-    /// None: nothing is sent.
+    /// `None` if no spans are exported.
     pub(super) collector: Option<Collector>,
-    /// What somebody asked for that is not done.
+    /// Warnings about unsupported settings.
     pub(super) warnings: Vec<String>,
 }
 
-/// The port of OTLP over HTTP, and where traces go there.
+/// The standard port of OTLP over HTTP.
 const HTTP_PORT: &str = "4318";
 const HTTP_PATH: &str = "v1/traces";
 
-/// Finds the collector. `own` is our own setting; an empty one means none. `variable` reads the environment.
+/// Selects the collector. `own` is Hansard's own setting, where an empty string disables the export. `variable` reads
+/// an environment variable.
 pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>) -> CollectorChoice {
     let mut warnings = Vec::new();
     let given = |name: &str| variable(name).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty());
-    // A variable for traces goes before the one for all kinds of telemetry.
+    // A variable for traces takes precedence over the general one.
     let of_traces = |name: &str| {
         let names = [format!("OTEL_EXPORTER_OTLP_TRACES_{name}"), format!("OTEL_EXPORTER_OTLP_{name}")];
         names.into_iter().find_map(|name| given(&name).map(|value| (name, value)))
@@ -68,7 +69,8 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
                     }
                 });
                 let protocol = protocol.unwrap_or_else(|| usual(&endpoint));
-                // The endpoint of traces is used as it is; the one of all kinds is what their paths begin with.
+                // The traces endpoint is used unchanged. The general endpoint is a base URL, to which the traces path
+                // is appended.
                 let whole = protocol == Protocol::Grpc || name.contains("TRACES");
                 (if whole { endpoint } else { below(&endpoint) }, Some(protocol))
             }
@@ -87,7 +89,7 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
     CollectorChoice { collector: Some(Collector { endpoint, protocol, roots }), warnings }
 }
 
-/// What a collector speaks that nobody says it of: gRPC, unless its URL is one of OTLP over HTTP.
+/// Guesses the protocol from the URL: HTTP if it has the port or path of OTLP over HTTP, and gRPC otherwise.
 fn usual(endpoint: &str) -> Protocol {
     let http =
         authority(endpoint).ends_with(&format!(":{HTTP_PORT}")) || endpoint.trim_end_matches('/').ends_with(HTTP_PATH);
@@ -104,7 +106,7 @@ fn has_path(endpoint: &str) -> bool {
     rest.split_once('/').is_some_and(|(_, path)| !path.is_empty())
 }
 
-/// The URL for traces below that for all kinds.
+/// Appends the traces path to a base URL.
 fn below(endpoint: &str) -> String {
     format!("{}/{HTTP_PATH}", endpoint.trim_end_matches('/'))
 }
@@ -135,10 +137,10 @@ mod tests {
     const TRACES: &str = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT";
     const PROTOCOL: &str = "OTEL_EXPORTER_OTLP_PROTOCOL";
 
-    // Promise faults-are-visible: OpenTelemetry's variables say where traces go; a collector that is away or misnamed
-    // costs only the traces.
+    // Promise faults-are-visible: OpenTelemetry's variables select the collector. If it is unreachable or
+    // misconfigured, only traces are lost.
     #[test]
-    fn the_standard_variables_say_where_traces_go_and_how() {
+    fn otel_variables_select_endpoint_and_protocol() {
         assert_eq!(told(None, &[]), None);
         assert_eq!(told(None, &[(ALL, "http://c:4317")]), grpc("http://c:4317"));
         assert_eq!(told(None, &[(ALL, "http://c:4318")]), http("http://c:4318/v1/traces"));
@@ -155,15 +157,15 @@ mod tests {
     }
 
     #[test]
-    fn telemetry_that_is_disabled_is_sent_nowhere() {
+    fn disabled_telemetry_has_no_collector() {
         assert_eq!(told(Some("http://c:4317"), &[("OTEL_SDK_DISABLED", "TRUE")]), None);
         assert_eq!(told(None, &[(ALL, "http://c:4317"), ("OTEL_TRACES_EXPORTER", "none")]), None);
         assert_eq!(told(None, &[(ALL, "http://c:4317"), ("OTEL_SDK_DISABLED", "false")]), grpc("http://c:4317"));
-        assert_eq!(told(Some(""), &[(ALL, "http://c:4317")]), None, "our own setting says none");
+        assert_eq!(told(Some(""), &[(ALL, "http://c:4317")]), None, "an empty setting disables the export");
     }
 
     #[test]
-    fn our_own_setting_goes_first_and_is_a_grpc_collector_unless_its_url_says_http() {
+    fn own_setting_overrides_otel_variables() {
         let others = [(ALL, "http://c:4317"), (PROTOCOL, "http/protobuf")];
         assert_eq!(told(Some("http://own:4317"), &others), grpc("http://own:4317"));
         assert_eq!(told(Some("http://own:4318"), &others), http("http://own:4318/v1/traces"));
@@ -171,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_done_is_a_warning() {
+    fn unsupported_settings_produce_warnings() {
         let odd = [(ALL, "http://c"), (PROTOCOL, "http/json"), ("OTEL_EXPORTER_OTLP_COMPRESSION", "gzip")];
         let CollectorChoice { collector, warnings } = found(None, &odd);
         assert_eq!(collector.unwrap().endpoint, "http://c/v1/traces");

@@ -14,10 +14,10 @@ use tonic::transport::{Certificate, ClientTlsConfig};
 use super::collector::{Collector, Protocol};
 use super::http::Http;
 
-/// Where machines keep the authorities that they trust: Debian and Alpine, Red Hat.
+/// The system CA bundles of Debian and Alpine, and of Red Hat.
 const SYSTEM_ROOTS: [&str; 2] = ["/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt"];
 
-/// An exporter that tells the log when the collector is lost, and when it is back: once each, not for every batch.
+/// An exporter that logs once when exports start to fail and once when they resume, instead of for every batch.
 #[derive(Debug)]
 pub(super) struct Exporter {
     inner: SpanExporter,
@@ -26,7 +26,7 @@ pub(super) struct Exporter {
 }
 
 impl Exporter {
-    /// Connects when there is something to send. Must be called inside a tokio runtime.
+    /// Creates an exporter that connects on first use. Must be called inside a tokio runtime.
     pub(super) fn new(collector: &Collector) -> Result<Self, String> {
         let endpoint = collector.endpoint.clone();
         let tls = !endpoint.starts_with("http://");

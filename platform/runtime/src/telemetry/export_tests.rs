@@ -22,7 +22,7 @@ use tokio_rustls::rustls::pki_types::PrivateKeyDer;
 use super::collector::{Collector, Protocol};
 use super::export::Exporter;
 
-/// A certificate for localhost in a file, and a server's side that shows it.
+/// Writes a self-signed certificate for localhost. Returns its path, and an acceptor that presents it.
 fn tls(dir: &tempfile::TempDir, protocol: &str) -> (PathBuf, TlsAcceptor) {
     let key = KeyPair::generate().unwrap();
     let certificate = CertificateParams::new(vec!["localhost".to_owned()]).unwrap().self_signed(&key).unwrap();
@@ -38,12 +38,12 @@ fn tls(dir: &tempfile::TempDir, protocol: &str) -> (PathBuf, TlsAcceptor) {
     (path, TlsAcceptor::from(Arc::new(config)))
 }
 
-/// Sends one span, and waits until it was taken or given up.
+/// Sends one span, and waits until the export succeeds or fails.
 async fn send(endpoint: String, protocol: Protocol, roots: Option<PathBuf>) -> OTelSdkResult {
     let exporter = Exporter::new(&Collector { endpoint, protocol, roots }).unwrap();
     let provider = SdkTracerProvider::builder().with_batch_exporter(exporter).build();
     drop(provider.tracer("test").start("a span"));
-    // It blocks, while the collector runs here.
+    // The flush blocks, and the mock collector runs on this runtime.
     tokio::task::spawn_blocking(move || provider.force_flush()).await.unwrap()
 }
 
@@ -52,7 +52,7 @@ fn names(request: ExportTraceServiceRequest) -> Vec<String> {
     scopes.flat_map(|scope| scope.spans).map(|span| span.name).collect()
 }
 
-/// Answers one request over HTTP: its first line, and the names of its spans.
+/// Serves one HTTP request, and returns its request line and the names of its spans.
 async fn answer(mut io: impl AsyncRead + AsyncWrite + Unpin) -> (String, Vec<String>) {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
@@ -94,7 +94,7 @@ async fn spans_arrive_over_http_and_https() {
     }
 }
 
-/// Tells which spans came.
+/// A gRPC collector that forwards the names of the received spans.
 struct Grpc(mpsc::UnboundedSender<Vec<String>>);
 
 #[tonic::async_trait]
@@ -130,8 +130,8 @@ async fn spans_arrive_over_grpc_with_tls() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_collector_that_is_away_costs_the_spans_alone() {
-    // Bound, so that it is nobody else's, and not listening.
+async fn unreachable_collector_only_fails_the_export() {
+    // Bind the port without listening, so that connections are refused and no other process can take it.
     let away = tokio::net::TcpSocket::new_v4().unwrap();
     away.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     for protocol in [Protocol::Http, Protocol::Grpc] {

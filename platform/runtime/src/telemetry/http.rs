@@ -19,20 +19,21 @@ use tokio::net::TcpStream;
 use tokio::runtime::Handle;
 use tokio_rustls::TlsConnector;
 
-/// The longest that a collector may take to answer.
+/// The timeout for one request to the collector.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Bytes of its answer, which only says what it refused.
+/// The maximum size of a response body, which only reports rejected spans.
 const ANSWER: usize = 64 << 10;
 
-/// Posts batches, each over a connection of its own: there is one every few seconds.
+/// Posts each batch over a new connection, since there is only one batch every few seconds.
 pub(super) struct Http {
-    /// Batches are sent from a thread outside of it.
+    /// The runtime for the requests, because the exporter calls from a thread outside it.
     runtime: Handle,
     tls: Option<TlsConnector>,
 }
 
 impl Http {
-    /// With authorities, as PEM, it speaks TLS. Must be called inside a tokio runtime.
+    /// Creates a client, which uses TLS if `roots` gives CA certificates in PEM format. Must be called inside a tokio
+    /// runtime.
     pub(super) fn new(roots: Option<&[u8]>) -> Result<Self, String> {
         Ok(Self { runtime: Handle::current(), tls: roots.map(connector).transpose()? })
     }
@@ -40,7 +41,7 @@ impl Http {
 
 fn connector(roots: &[u8]) -> Result<TlsConnector, String> {
     let mut store = RootCertStore::empty();
-    // Lists hold some that this TLS library refuses; the others still count.
+    // Skip the certificates in the bundle that rustls cannot parse.
     store.add_parsable_certificates(CertificateDer::pem_slice_iter(roots).flatten());
     let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
     let config = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
@@ -65,7 +66,7 @@ impl HttpClient for Http {
 
 async fn post(request: Request<Bytes>, tls: Option<TlsConnector>) -> io::Result<Response<Bytes>> {
     let host = request.uri().host().ok_or_else(|| io::Error::other("the URL has no host"))?;
-    // An IPv6 address stands in brackets.
+    // Strip the brackets of an IPv6 address.
     let host = host.trim_matches(['[', ']']).to_owned();
     let port = request.uri().port_u16().unwrap_or(if tls.is_some() { 443 } else { 80 });
     let plain = TcpStream::connect((&host[..], port)).await?;
@@ -82,7 +83,7 @@ where
     if let Some(authority) = parts.authority.and_then(|authority| authority.as_str().parse().ok()) {
         request.headers_mut().insert(header::HOST, authority);
     }
-    // A server that is no proxy is asked for a path alone.
+    // A request to a server that is not a proxy has only the path as its target.
     *request.uri_mut() = parts.path_and_query.map(Uri::from).unwrap_or_default();
     let (mut sender, connection) = http1::handshake(TokioIo::new(io)).await.map_err(io::Error::other)?;
     let ask = async {
@@ -94,7 +95,7 @@ where
     let mut ask = pin!(ask);
     tokio::select! {
         answer = &mut ask => answer,
-        // A server may close right behind its answer.
+        // The server may close the connection directly after its response.
         _ = connection => ask.await,
     }
 }

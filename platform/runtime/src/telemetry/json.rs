@@ -1,5 +1,5 @@
-//! One JSON object per log line: `time`, `level`, `target`, `message`, `trace_id` and `span_id` where there are any,
-//! then the event's own fields.
+//! Formats each log line as a JSON object: `time`, `level`, `target`, `trace_id` and `span_id` if present, and then the
+//! event's `message` and other fields.
 
 use std::fmt::{self, Write};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -63,7 +63,7 @@ fn rfc3339(seconds: u64, micros: u32) -> String {
     format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{micros:06}Z")
 }
 
-/// The members of a JSON object, in the order in which they came.
+/// The members of a JSON object, in insertion order.
 #[derive(Default)]
 struct Line(String);
 
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_right_at_the_edges() {
+    fn rfc3339_handles_epoch_leap_day_and_year_end() {
         assert_eq!(rfc3339(0, 0), "1970-01-01T00:00:00.000000Z");
         assert_eq!(rfc3339(951_782_399, 7), "2000-02-28T23:59:59.000007Z");
         assert_eq!(rfc3339(951_782_400, 0), "2000-02-29T00:00:00.000000Z");

@@ -1,11 +1,11 @@
 //! Logs and traces of a process.
 //!
-//! Logs go to stderr: readable on a terminal, and one JSON object per line elsewhere, with the `trace_id` of the span
-//! they were written in. Spans go to an OTLP collector if one is configured; an unusable or unreachable collector only
+//! Logs go to stderr: as readable text on a terminal, and otherwise as one JSON object per line, with the `trace_id` of
+//! the current span. Spans go to an OTLP collector if one is configured. An unusable or unreachable collector only
 //! causes a warning.
 //!
-//! Levels: `error` needs a person's attention; `warn` is handled by the process but worth knowing; `info` is for what
-//! happens a few times a minute; `debug` is for single requests.
+//! Levels: `error` needs an operator's attention; `warn` is handled by the process but worth knowing; `info` is for
+//! events that happen a few times a minute; `debug` is for single requests.
 
 mod collector;
 mod export;
@@ -32,60 +32,58 @@ use tracing_subscriber::{Layer, fmt};
 
 use export::Exporter;
 
-/// What is logged if nobody says otherwise.
+/// The default log filter.
 const LOGGED: &str = "info";
 
-/// Put before every filter, which may say otherwise. openraft tells every retry of every group; what matters of it, leadership and
-/// links, we say ourselves. A group that was stopped is an error to whoever still asks it or has news for it, also where it was meant to stop.
+/// Prepended to every filter, which can override it. openraft logs every retry of every group, and Hansard logs the
+/// relevant events (leadership and links) itself. openraft also logs an error for each message to a stopped group, even
+/// if it was stopped on purpose.
 const QUIET: &str = "openraft=error,openraft::raft::raft_inner=off,openraft::core::heartbeat::worker=off";
 
-/// Spans that are sent to a collector, those of them that `OTEL_TRACES_SAMPLER` samples; without one, spans finer than `info` are not even made.
+/// The filter for spans when there is a collector; `OTEL_TRACES_SAMPLER` then samples them. Without a collector, spans
+/// below `info` are not even created.
 const TRACED: &str = "info,hansard=debug,hansard_node=debug,hansard_router=debug,hansard_client=debug";
 
-/// What to log and where spans go.
+/// The settings for logging and trace export.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TelemetryConfig {
     /// A filter such as `info` or `info,hansard_node=debug`; default `info`.
     pub log: Option<String>,
-    /// The OTLP endpoint, such as `http://collector:4317` for gRPC or `http://collector:4318` for HTTP; default what OpenTelemetry's
-    /// variables say, else none.
+    /// The OTLP endpoint, such as `http://collector:4317` for gRPC or `http://collector:4318` for HTTP. Defaults to the
+    /// endpoint in OpenTelemetry's environment variables, if any.
     pub otlp_endpoint: Option<String>,
 }
 
-/// Why telemetry could not begin.
+/// Telemetry could not be initialised.
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
-    /// The log filter cannot be read.
     #[error("invalid log filter {filter:?} ({reason}); expected a value such as info,hansard_node=debug")]
     Filter {
-        /// What was given.
         filter: String,
-        /// What is wrong with it.
         reason: String,
     },
-    /// Telemetry was begun twice.
     #[error("telemetry is already running in this process")]
     Twice,
 }
 
-/// Sends what is left of the spans when dropped; keep it until the process ends.
+/// Flushes the remaining spans when dropped. Keep it until the process exits.
 #[derive(Debug)]
 #[must_use]
 pub struct TelemetryGuard(SdkTracerProvider);
 
 impl Drop for TelemetryGuard {
     fn drop(&mut self) {
-        // Nothing can be done about spans that the collector does not take at the very end.
+        // Spans that the collector does not accept at shutdown are lost, so ignore the error.
         let _ = self.0.shutdown();
     }
 }
 
-/// Begins logging and tracing for the process `service` (`hansard-node`), whose name among its like is `instance`.
-/// With a collector it must be called inside a tokio runtime.
+/// Initialises logging and tracing. `service` is the process type, such as `hansard-node`, and `instance` is the name
+/// of this process. If a collector is configured, this must be called inside a tokio runtime.
 ///
 /// # Errors
-/// [`TelemetryError`] says which setting is wrong.
+/// Fails if the log filter is invalid, or if telemetry is already initialised.
 pub fn init(config: &TelemetryConfig, service: &str, instance: &str) -> Result<TelemetryGuard, TelemetryError> {
     let mut found = collector::find(config.otlp_endpoint.as_deref(), |name| std::env::var(name).ok());
     let exporter = found.collector.as_ref().and_then(|collector| {
@@ -124,12 +122,13 @@ fn provider(exporter: Option<Exporter>, service: &str, instance: &str) -> SdkTra
     let builder = SdkTracerProvider::builder().with_resource(resource(service, instance));
     match exporter {
         Some(exporter) => builder.with_batch_exporter(exporter).build(),
-        // Nothing is recorded, but spans have ids, which logs carry and requests hand on.
+        // Nothing is exported, but spans still have ids, which appear in logs and are propagated with requests.
         None => builder.with_sampler(Sampler::AlwaysOff).build(),
     }
 }
 
-/// What this process is called in traces: by its own names, unless the environment has others.
+/// Returns the resource attributes that identify this process in traces. OpenTelemetry's environment variables override
+/// the defaults.
 fn resource(service: &str, instance: &str) -> Resource {
     let own = Resource::builder_empty()
         .with_detector(Box::new(TelemetryResourceDetector))
@@ -152,14 +151,14 @@ mod tests {
 
     // Promise faults-are-visible.
     #[test]
-    fn spans_of_single_messages_are_made_for_a_collector_only() {
+    fn debug_spans_are_enabled_only_with_a_collector() {
         let finest = |text| filter(text).unwrap().max_level_hint();
-        assert_eq!(finest(LOGGED), Some(LevelFilter::INFO), "without one they cost a comparison of levels");
+        assert_eq!(finest(LOGGED), Some(LevelFilter::INFO), "debug spans are off without a collector");
         assert_eq!(finest(TRACED), Some(LevelFilter::DEBUG));
     }
 
     #[test]
-    fn a_stopped_group_is_quiet_unless_somebody_asks_for_it() {
+    fn stopped_group_logs_are_off_unless_filter_enables_them() {
         let said = |given: &str| filter(given).unwrap().to_string();
         assert!(said("info").contains("openraft::raft::raft_inner=off"), "{}", said("info"));
         let asked = said("info,openraft::raft::raft_inner=debug");

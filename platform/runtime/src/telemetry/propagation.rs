@@ -1,4 +1,4 @@
-//! The trace context of a request as the W3C `traceparent`, in gRPC metadata or wherever a string fits.
+//! Propagates a request's trace context as a W3C `traceparent`, in gRPC metadata or as a plain string.
 
 use opentelemetry::trace::{SpanContext, SpanId, TraceContextExt, TraceFlags, TraceId, TraceState};
 use tonic::metadata::MetadataMap;
@@ -8,7 +8,7 @@ use tracing_opentelemetry::OpenTelemetrySpanExt;
 /// The header and metadata key.
 const KEY: &str = "traceparent";
 
-/// The `traceparent` of `span`; none when the span is off or telemetry does not run.
+/// Returns the `traceparent` of `span`, or `None` if the span is disabled or telemetry is not running.
 pub fn traceparent(span: &Span) -> Option<String> {
     if span.is_disabled() {
         return None;
@@ -23,18 +23,18 @@ pub(crate) fn write(context: &SpanContext) -> String {
     format!("00-{}-{}-{:02x}", context.trace_id(), context.span_id(), context.trace_flags().to_u8())
 }
 
-/// Makes `span` a child of the remote span that `traceparent` names. A value that cannot be read is passed over: a
-/// broken trace is no reason to fail a request. Call it before the span is entered.
+/// Makes `span` a child of the remote span that `traceparent` names. An invalid value is ignored, because a broken
+/// trace must not fail a request. Call this before the span is entered.
 pub fn continue_trace(span: &Span, traceparent: &str) {
     if let Some(remote) = parse(traceparent) {
         let parent = opentelemetry::Context::new().with_remote_span_context(remote);
-        // It fails only when telemetry does not run or the span was entered already; the trace is cut then.
+        // This fails only if telemetry is not running or the span was already entered. The trace is then not continued.
         let _ = span.set_parent(parent);
     }
 }
 
-/// Links `span` to the span that `traceparent` names. For callers who are not ours: what is traced is decided here, whatever they
-/// sampled, and their trace can be found all the same.
+/// Links `span` to the span that `traceparent` names, without making it the parent. Use this for external callers:
+/// their sampling decision is ignored, but their trace can still be found.
 pub fn link_trace(span: &Span, traceparent: &str) {
     if let Some(remote) = parse(traceparent) {
         span.add_link(remote);
@@ -48,7 +48,7 @@ pub fn inject_trace(metadata: &mut MetadataMap) {
     }
 }
 
-/// [`continue_trace`] from a request's metadata.
+/// Calls [`continue_trace`] with the `traceparent` in a request's metadata.
 pub fn continue_trace_from(span: &Span, metadata: &MetadataMap) {
     if let Some(value) = metadata.get(KEY).and_then(|value| value.to_str().ok()) {
         continue_trace(span, value);
@@ -59,7 +59,7 @@ pub(crate) fn parse(text: &str) -> Option<SpanContext> {
     let mut parts = text.split('-');
     let (version, trace, span, flags) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);
     let shaped = version.len() == 2 && trace.len() == 32 && span.len() == 16 && flags.len() == 2;
-    // Version 00 has exactly four parts; later ones may append some.
+    // Version 00 has exactly four parts. Later versions may append more.
     if !shaped || version == "ff" || (version == "00" && parts.next().is_some()) {
         return None;
     }
@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_trace_crosses_metadata() {
+    fn trace_id_propagates_through_metadata() {
         let provider = SdkTracerProvider::builder().build();
         let layer = tracing_opentelemetry::layer().with_tracer(provider.tracer("test"));
         tracing::subscriber::with_default(tracing_subscriber::registry().with(layer), || {
@@ -94,9 +94,9 @@ mod tests {
     }
 
     // Promise faults-are-visible.
-    /// A caller who asks to be traced is not, where nothing else is: the span begins a trace, and points to the caller's.
+    /// A linked span starts a new trace, which is not sampled even if the caller's trace is.
     #[test]
-    fn a_linked_caller_decides_nothing() {
+    fn linked_caller_cannot_force_sampling() {
         let never = Sampler::ParentBased(Box::new(Sampler::AlwaysOff));
         let provider = SdkTracerProvider::builder().with_sampler(never).build();
         let layer = tracing_opentelemetry::layer().with_tracer(provider.tracer("test"));
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_passed_over() {
+    fn invalid_traceparent_is_rejected() {
         let good = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
         assert!(parse(good).unwrap().is_sampled());
         assert!(parse(&format!("{good}-x")).is_none());

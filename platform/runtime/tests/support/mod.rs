@@ -1,4 +1,4 @@
-//! Made certificates.
+//! Generates certificates for tests.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ pub(crate) fn ca() -> Ca {
     ca_of(KeyPair::generate().unwrap())
 }
 
-/// An authority with this key.
+/// Creates a self-signed CA with this key.
 pub(crate) fn ca_of(key: KeyPair) -> Ca {
     let mut params = CertificateParams::default();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
