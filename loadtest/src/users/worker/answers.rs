@@ -1,4 +1,4 @@
-//! What the routers say: checked, timed, and acted on.
+//! Checks, times and handles the frames that routers send.
 
 use std::{num::NonZeroU64, time::Duration};
 
@@ -25,7 +25,7 @@ use crate::{
     },
 };
 
-/// gRPC's code for a token that is no longer good: the request goes again, on the next session.
+/// The gRPC code for a token that is no longer valid. The request is resent on the next session.
 const UNAUTHENTICATED: i32 = 16;
 
 impl Crowd {
@@ -129,7 +129,7 @@ impl Crowd {
         if let Ok(id) = u128::from_str_radix(&refusal.request_id, 16) {
             return self.on_failure(person, id as u32, &status, now);
         }
-        // A refusal of typing looks like one of the follow, which must not be asked for again while it stands.
+        // A refused typing signal looks like a refused follow, so do not request a follow again if it is established.
         match self.follows.find(person, &refusal.room) {
             Some(follow) if !self.follow_states[follow].stands => self.on_unfollowed(person, follow, &status, now),
             None if !refusal.room.is_empty() => self.tally.refused_probes += 1,
@@ -165,7 +165,7 @@ impl Crowd {
         Ok(())
     }
 
-    /// Counts a failure: as a refusal if it is to be tried again, after the pause that is returned, else as an error.
+    /// Counts a retryable failure as a refusal, and any other as an error. Returns the retry delay if it is retryable.
     pub(super) fn note_failure(&mut self, operation: Operation, status: &Status) -> Option<u64> {
         let (reason, pause) = (self.note_trouble(status), pause_before_retry(status));
         match pause {
@@ -175,7 +175,7 @@ impl Crowd {
         pause
     }
 
-    /// Remembers what went wrong, and returns its reason.
+    /// Stores the status as the last error, and returns its reason.
     pub(super) fn note_trouble(&mut self, status: &Status) -> String {
         let reason = wire::reason_of(status).unwrap_or_else(|| format!("code {}", status.code));
         self.trouble = format!("{} ({reason})", status.message);
@@ -183,7 +183,7 @@ impl Crowd {
     }
 }
 
-/// In microseconds; `None` if the answer is final.
+/// Returns the retry delay in microseconds, or `None` if the failure is final.
 fn pause_before_retry(status: &Status) -> Option<u64> {
     let is_open = wire::is_unknown_outcome(status) || status.code == UNAUTHENTICATED;
     wire::retry_after(status).map(|pause| pause.as_micros() as u64).or(is_open.then_some(RETRY))

@@ -1,12 +1,13 @@
-//! When each user was waiting for messages. A wait survives an absence, but does not include it.
+//! Tracks when each user was waiting for messages. A wait continues after an absence, but excludes the absence.
 
 use std::{collections::HashMap, ops::Range, time::Duration};
 
 use crate::users::clock::between;
 
-/// Past periods that are kept per user. Beyond that, the oldest two are merged, which can only lengthen a wait.
+/// The maximum number of past periods kept per user. Beyond that, the oldest two are merged, which can only lengthen a
+/// wait.
 const MAX_PERIODS: usize = 8;
-/// The start of the current period of a user who is absent.
+/// The value of `present_since` for an absent user.
 const ABSENT: u64 = u64::MAX;
 
 /// A user is present while the scenario has them online and reading, whether or not their connection works.
@@ -46,12 +47,12 @@ impl Attendance {
         self.periods(user, time).any(|period| period.contains(&time))
     }
 
-    /// How long the user was present between two times.
+    /// Returns how long the user was present between two times.
     pub(super) fn wait(&self, user: u32, from: u64, to: u64) -> Duration {
         self.periods(user, from).map(|period| between(period.start.max(from), period.end.min(to))).sum()
     }
 
-    /// Includes every period that ends after `from`. A timely delivery needs no hash lookup.
+    /// Returns at least the periods that end after `from`. A timely delivery needs no hash lookup.
     fn periods(&self, user: u32, from: u64) -> impl Iterator<Item = Range<u64>> {
         let since = self.present_since[(user - self.first_user) as usize];
         let past = if from < since { self.past.get(&user) } else { None };

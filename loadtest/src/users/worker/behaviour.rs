@@ -1,5 +1,5 @@
-//! What people do while the scenario plays. Each next time follows from the one that was intended, never from when
-//! something was done or answered: the loop is open.
+//! The users' actions while the scenario plays. The load is an open loop: each action is scheduled from the previous
+//! action's intended time, not from when that action ran or completed.
 
 use hansard_client::v1::{Availability, Follow, SetPresence, SetTyping, connect_request::Frame};
 
@@ -13,10 +13,10 @@ use crate::users::{
     scenario::{Actions, Interruption, SECOND},
 };
 
-/// How long people type before they send, and read before they move their mark.
+/// How long users type before they send, and the mean time that they read before they move their read mark.
 const TYPING: u64 = 2 * SECOND;
 const READING: u64 = SECOND;
-/// Rooms that a probe draws before it gives up finding a private one of others.
+/// The number of random rooms that a probe tries, to find a private room that the user is not in.
 const PROBE_DRAWS: usize = 256;
 
 impl Crowd {
@@ -41,7 +41,7 @@ impl Crowd {
         }
     }
 
-    /// Sets a timer by the scenario's time, unless that is after its end.
+    /// Sets a timer relative to the scenario's start, unless it would fire after the scenario's end.
     pub(super) fn schedule(&mut self, time: u64, timer: Timer) {
         if time < self.plan.scenario.duration.0 {
             self.set_timer(self.start + time, timer);
@@ -102,7 +102,7 @@ impl Crowd {
         self.schedule_interruption(stalls, Draw::Stall, person, due - self.start, Timer::Stall(person));
     }
 
-    /// Every worker finds the same speaker, and the one who has them speaks.
+    /// Sends a room's scheduled message. All workers pick the same sender, and the worker that owns that user sends it.
     pub(super) fn speak(&mut self, room: u32, due: u64) {
         let time = due - self.start;
         if let Some(person) = self.plan.speaker(room, time).filter(|person| self.numbers.contains(person)) {
@@ -135,7 +135,7 @@ impl Crowd {
         }
     }
 
-    /// One of a person's rooms, by how much is written in its kind.
+    /// Picks one of a user's rooms, weighted by the rooms' `traffic` setting.
     pub(super) fn room_to_write_in(&self, person: u32, dice: &mut Dice) -> Option<u32> {
         let own = self.follows.of(person);
         let traffic = own.clone().map(|follow| self.plan.group(self.follows.room(follow)).traffic.0);
@@ -152,7 +152,7 @@ impl Crowd {
         Some(())
     }
 
-    /// Who wants to be online and is not writes all the same, and the message waits for their session.
+    /// Sends a message if the user should be online. If the user is disconnected, the message waits for a session.
     pub(super) fn write(&mut self, person: u32, room: u32, due: u64) {
         if self.person(person).is_wanted {
             self.perform(person, Kind::Send, room, due);
@@ -173,7 +173,7 @@ impl Crowd {
         let mut own = self.follows.of(person);
         let follow = own.nth(dice.below(own.len() as u64) as usize)?;
         let cursor = self.follows.cursor(follow);
-        // Most pages are recent ones.
+        // Favour recent pages.
         let back = (cursor as f64 * dice.unit().powi(4)) as u64;
         self.perform(person, Kind::History(cursor + 1 - back), self.follows.room(follow), due);
         Some(())
@@ -201,12 +201,12 @@ impl Crowd {
         self.tell(person, Frame::Follow(Follow { room: self.follows.room_id(room).to_owned(), ..Follow::default() }))
     }
 
-    /// Sends a frame that is not sent again.
+    /// Sends a frame without retrying it.
     pub(super) fn tell(&self, person: u32, frame: Frame) -> Option<()> {
         self.session(person)?.send(person, frame).ok()
     }
 
-    /// A person has got the message that was intended at this time.
+    /// Handles a received message that was scheduled for `intended`. Randomly schedules a read mark.
     pub(super) fn on_read(&mut self, person: u32, follow: usize, intended: u64, now: u64) {
         let share = self.plan.habit(person).read_marks(self.plan.scenario.client);
         let may = self.is_playing && share > 0.0 && !self.follow_states[follow].will_mark;

@@ -1,4 +1,4 @@
-//! Keeps a trunk and a way for sockets to each router, and passes on what they bring.
+//! Maintains a worker's carriers and forwards their events. A carrier is a trunk or a pool of WebSockets to one router.
 
 use std::{net::IpAddr, time::Duration};
 
@@ -8,20 +8,22 @@ use tokio::{sync::mpsc, task::JoinSet};
 
 use crate::users::protocol::Job;
 
-/// Batches that wait for the worker. Beyond them it reads no more, and the routers notice a slow client.
+/// The number of event batches that can be queued for the worker. When the queue is full, reading stops and the routers
+/// see a slow client.
 const WAITING_BATCHES: usize = 16;
-/// The pause between two tries to reach a router.
+/// The delay between attempts to reach a router.
 const RETRY: Duration = Duration::from_millis(250);
 
 pub(super) enum News {
     Up(Sessions),
-    /// Events by the number of their session, which is that of the person.
+    /// Events with their session numbers, which equal the user numbers.
     Events(Vec<(u32, Event)>),
-    /// It has ended, or can't be opened, and why. Its sessions have been told to be closed.
+    /// The carrier ended or could not be opened, with the reason. All its sessions have already received `Closed`
+    /// events.
     Down(String),
 }
 
-/// Each router has two carriers.
+/// Returns a carrier's number. Each router has two carriers: its trunk and its sockets.
 pub(super) fn number(router: u16, socket: bool) -> u16 {
     2 * router + u16::from(socket)
 }
@@ -46,7 +48,7 @@ enum Way {
     Sockets(Sockets),
 }
 
-/// Goes on until nobody listens.
+/// Keeps a carrier connected and forwards its events, until the receiver is dropped.
 async fn keep(carrier: u16, way: Way, address: String, sender: mpsc::Sender<(u16, News)>) -> Option<()> {
     loop {
         let connected = match &way {

@@ -1,4 +1,4 @@
-//! The state of a worker's people, their timers, and the steps of a run.
+//! The state of a worker's users, their timers, and the steps of a run.
 
 use std::{
     cmp::Reverse,
@@ -29,46 +29,46 @@ use crate::{
     },
 };
 
-/// Timers that fire, and people who are let in, before the connections get their turn again.
+/// The maximum number of timers fired, and of queued users admitted, before yielding to the connections.
 const TURN: usize = 256;
 
-/// Something that is to be done at a time. The first number is a person's, unless it is said otherwise.
+/// A scheduled action. The first field is a user number, unless stated otherwise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Timer {
     /// The scenario ends.
     End,
-    /// By its index in the scenario.
+    /// The storm with this index in the scenario begins.
     Storm(u32),
-    /// Somebody speaks in the room with this number.
+    /// The scheduled message of the room with this number is due.
     Speak(u32),
-    /// They come or go, by their working hours or a ramp.
+    /// The user signs in or out, according to working hours or a ramp.
     Schedule(u32),
-    /// Their absence is over.
+    /// The user's absence ends.
     Return(u32),
     Churn(u32),
     Stall(u32),
     Unstall(u32),
     Act(u32),
-    /// They have typed a message for this room.
+    /// The user has finished typing a message for this room.
     Write(u32, u32),
-    /// They have read what this follow brought.
+    /// The user has read the new messages of this follow.
     MarkRead(u32, u32),
-    /// They try again to sign in.
+    /// The user retries signing in.
     SignIn(u32),
-    /// They send again the request with this number.
+    /// The user resends the request with this number.
     Resend(u32, u32),
-    /// They ask again for the rooms that they don't follow.
+    /// The user retries the follows that are not established.
     Refollow(u32),
     Page(u32, PageTimer),
 }
 
-/// A worker's share of the people. The other files of this folder have what they do.
+/// The users that one worker simulates. The other files in this directory implement their behaviour.
 pub(super) struct Crowd {
     pub(super) job: Job,
     pub(super) plan: Arc<Plan>,
     pub(super) clock: Clock,
     pub(super) issuer: Issuer,
-    /// By their numbers; `None` while one is down.
+    /// Indexed by carrier number. `None` while a carrier is down.
     pub(super) carriers: Vec<Option<wire::Sessions>>,
 
     pub(super) numbers: Range<u32>,
@@ -77,27 +77,27 @@ pub(super) struct Crowd {
     pub(super) follows: Follows,
     pub(super) follow_states: Vec<FollowState>,
     pub(super) web: WebState,
-    /// All that have no final answer, by person and number.
+    /// The requests without a final response, keyed by user and request number.
     pub(super) requests: BTreeMap<(u32, u32), Request>,
     pub(super) transfers: JoinSet<Transfer>,
     /// When each transfer was due, by user and request number.
     pub(super) transfer_starts: BTreeMap<(u32, u32), u64>,
     timers: BinaryHeap<Reverse<(u64, Timer)>>,
-    /// Who waits for a turn to sign in or to follow, and how many have theirs now.
+    /// The users who are waiting for a turn to sign in or follow. `turns` counts the users who currently have one.
     pub(super) queue: VecDeque<u32>,
     pub(super) turns: u32,
 
     pub(super) step: Step,
-    /// The step has been reported as done, or none has begun.
+    /// Whether the step has been reported as done, or no step has begun.
     is_idle: bool,
-    /// When the scenario begins, and whether it has yet to end.
+    /// The scenario's start time. `is_playing` is true until the scenario ends.
     pub(super) start: u64,
     pub(super) is_playing: bool,
-    /// How much was left of the step when that last changed, and when that was.
+    /// The step's remaining work when it last changed, and the time of that change.
     progress: (u64, u64),
     /// How many users have been reported as having completed the step.
     reported_users: u64,
-    /// The last thing that went wrong, which may explain why nothing moves.
+    /// The most recent error, which may explain a lack of progress.
     pub(super) trouble: String,
 
     pub(super) recorder: Recorder,
@@ -181,12 +181,12 @@ impl Crowd {
         }
     }
 
-    /// When there is something to do, if nothing comes from outside.
+    /// Returns when work is next due, if no event arrives first.
     pub(super) fn next_due(&self) -> Option<u64> {
         if self.can_give_turn() { Some(0) } else { self.timers.peek().map(|timer| timer.0.0) }
     }
 
-    /// Does a part of what is due, and returns whether more is.
+    /// Does a bounded amount of due work, and returns whether more is due.
     pub(super) fn work(&mut self) -> bool {
         let now = self.clock.now();
         for _ in 0..TURN {
@@ -234,12 +234,12 @@ impl Crowd {
         }
     }
 
-    /// Whether the scenario has ended with every request answered, and that has yet to be reported.
+    /// Returns whether the scenario has ended with no pending requests, and this has not been reported yet.
     pub(super) fn has_played(&self) -> bool {
         matches!(self.step, Step::Run(_)) && !self.is_idle && !self.is_playing && self.remaining() == 0
     }
 
-    /// How much is left of the step. Only whether it changes, and whether it is 0, matters.
+    /// Returns a measure of the step's remaining work. It only matters whether the value changes, and whether it is 0.
     fn remaining(&self) -> u64 {
         match self.step {
             Step::Join | Step::Follow => (self.queue.len() + self.requests.len()) as u64 + u64::from(self.turns),
@@ -251,7 +251,7 @@ impl Crowd {
         }
     }
 
-    /// How many more users have completed the step since the last call, if any.
+    /// Returns how many more users have completed the step since the last call, if any.
     pub(super) fn take_progress(&mut self) -> Option<u64> {
         let is_behind = |user: &u32| {
             let state = self.person(*user);
@@ -268,7 +268,7 @@ impl Crowd {
         (more > 0).then_some(more)
     }
 
-    /// Ends the step if nothing is left of it, or if nothing has moved for too long. Returns whether it did.
+    /// Ends the step if no work remains, or if it has made no progress for too long. Returns whether it ended.
     pub(super) fn finish_step(&mut self) -> Result<bool> {
         if self.is_idle || self.is_playing {
             return Ok(false);

@@ -14,7 +14,7 @@ impl Crowd {
     }
 
     pub(super) fn time_delivery(&mut self, user: u32, intended: u64, committed: u64, now: u64) {
-        // Another worker's message can overtake the order that gives this worker the scenario's start time.
+        // Another worker's message can arrive before the command that gives this worker the scenario's start time.
         let sent = if self.is_setting_up() { committed } else { intended };
         let (wait, since_commit) = (self.attendance.wait(user, sent, now), self.attendance.wait(user, committed, now));
         if self.attendance.was_present(user, sent) {

@@ -1,4 +1,5 @@
-//! Files: a person uploads one, sends it, and opens it again. That takes a full client, like a second device.
+//! File transfers: a user uploads a file, sends it, and downloads it again. This uses a full SDK client, like a second
+//! device.
 
 use std::{io::Cursor, num::NonZeroU64, sync::Arc, time::Duration};
 
@@ -16,29 +17,29 @@ use crate::{
     },
 };
 
-/// Files of a worker that are under way. Each is in memory twice, and has two connections.
+/// The maximum number of concurrent transfers per worker. Each holds its file in memory twice, and has two connections.
 const TRANSFERS: usize = 64;
-/// The pause while a file waits for the virus scanner.
+/// The retry delay while a file waits for the virus scanner.
 const SCAN_PAUSE: Duration = Duration::from_millis(200);
 
-/// What became of a file.
+/// The result of a file transfer.
 pub(super) struct Transfer {
     receipt: Receipt,
-    /// What succeeded, with when it was intended, began and ended.
+    /// The successful operations, each with its intended start, actual start and end time.
     times: Vec<(Operation, [u64; 3])>,
     outcome: Result<Intact, (Operation, ClientError)>,
 }
 
-/// Whether the file came back as it was sent.
+/// Whether the downloaded file equals the uploaded file.
 type Intact = bool;
 
-/// What a file's task needs.
+/// The inputs of a transfer's task.
 struct Errand {
     plan: Arc<Plan>,
     clock: Clock,
     config: Config,
     room_id: String,
-    /// When the scenario began, and when the upload was to.
+    /// The scenario's start time. `due` is the upload's scheduled start.
     start: u64,
     due: u64,
 }

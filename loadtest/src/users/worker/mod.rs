@@ -1,4 +1,4 @@
-//! `hansard load worker`: plays a share of the people, on one thread and without a task for each.
+//! `hansard load worker`: simulates a share of the users on one thread, without a task per user.
 
 mod answers;
 mod attendance;
@@ -32,10 +32,10 @@ use super::{
 
 /// How long a worker waits for its controller to listen.
 const CONTROLLER_WAIT: Duration = Duration::from_secs(300);
-/// How often the time is asked for; the quickest answer counts.
+/// The number of clock queries. The one with the shortest round trip is used.
 const CLOCK_SAMPLES: usize = 16;
 
-/// Works for a controller until its run is over.
+/// Runs a worker for a controller until the run is over.
 pub(crate) async fn run(args: WorkerArgs) -> Result<()> {
     let controller = format!("the controller at {}", args.controller);
     let stream = connect(&args.controller).await.with_context(|| format!("cannot reach {controller}"))?;
@@ -45,7 +45,7 @@ pub(crate) async fn run(args: WorkerArgs) -> Result<()> {
         let Order::Job(job) = receiver.receive().await? else { bail!("the controller sent no job") };
         let outcome = work(*job, args.source, clock, &mut sender, receiver).await;
         if let Err(error) = &outcome {
-            // If the link is what has failed, the controller knows.
+            // Ignore a send error: if the link itself has failed, the controller notices that.
             let _ = sender.send(&Report::Failed(format!("{error:#}"))).await;
         }
         outcome
@@ -106,7 +106,7 @@ async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender,
             // The connections' tasks share this thread.
             tokio::task::yield_now().await;
         }
-        // Steps end with a second, so that no interval has figures of two phases. Only catching up follows at once.
+        // Steps end on a full second, so that no interval mixes two phases. Only the catch-up step starts immediately.
         let second_is_over = clock.now() >= report_at;
         if second_is_over || crowd.has_played() {
             if let Some(users) = crowd.take_progress() {

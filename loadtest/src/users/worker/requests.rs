@@ -1,4 +1,4 @@
-//! Requests that wait for an answer. Each is sent again with the same id, on whichever session, until it has one.
+//! Pending requests. Each is resent with the same id, across sessions, until it gets a response.
 
 use std::ops::RangeInclusive;
 
@@ -22,23 +22,23 @@ use crate::{
     },
 };
 
-/// Requests of a worker that may wait. What is due beyond them fails, so an outage does not use up the memory.
+/// The maximum number of pending requests per worker. Further requests fail, so that an outage cannot exhaust memory.
 const WAITING: usize = 1 << 20;
-/// Events on a page of history: what fills a screen or two.
+/// The page size for history, which fills a screen or two.
 const PAGE: i32 = 50;
-/// The reason of what was due while too much was under way.
+/// The error reason for an operation that was dropped because too many were in flight.
 pub(super) const OVERRUN: &str = "TOO_MUCH_UNDER_WAY";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Join,
     Send,
-    /// Up to this seq.
+    /// Moves the read mark to this seq.
     ReadMark(u64),
-    /// The page below this seq.
+    /// Reads the page below this seq.
     History(u64),
     Search,
-    /// The history of a private room of others.
+    /// Tries to read the history of a private room that the user is not in.
     Probe,
     /// A call of the web client, with the operation that it is part of, and its argument.
     Recorded(TemplateId, Operation, u64),
@@ -57,15 +57,15 @@ impl Kind {
     }
 }
 
-/// All that is needed to make its frame again.
+/// A pending request, with the data needed to rebuild its frame.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Request {
     pub(super) kind: Kind,
     pub(super) room: u32,
     pub(super) intended: u64,
-    /// When it was first sent.
+    /// When the request was first sent.
     pub(super) sent: Option<u64>,
-    /// The present session has sent it, and has no answer.
+    /// Whether the current session has sent the request and awaits the response.
     pub(super) is_under_way: bool,
 }
 
@@ -107,11 +107,11 @@ impl Crowd {
         }
     }
 
-    /// Sends a request, if the person is online and it is not under way.
+    /// Sends a request, if the user is online and the request is not already in flight.
     pub(super) fn transmit(&mut self, person: u32, number: u32) {
         let request = self.requests.get(&(person, number)).filter(|request| !request.is_under_way);
         let (Some(&request), Some(session)) = (request, self.session(person)) else { return };
-        // The last 32 bits of an id are the request's number, by which its answer finds it.
+        // The low 32 bits of the id are the request's number, which matches the response to the request.
         let id = u128::from(self.job.run) << 64 | u128::from(person) << 32 | u128::from(number);
         let (room_id, intended) = (|| self.follows.room_id(request.room), request.intended.saturating_sub(self.start));
         let (request_id, room) = (|| format!("{id:032x}"), || room_id().to_owned());
@@ -153,7 +153,7 @@ impl Crowd {
         numbers.into_iter().for_each(|number| self.transmit(person, number));
     }
 
-    /// The session has ended, so the outcome of all that was under way is unknown.
+    /// Marks a user's requests as no longer in flight after the session has ended, so that they are resent.
     pub(super) fn recall_requests(&mut self, person: u32) {
         self.requests.range_mut(all_of(person)).for_each(|(_, request)| request.is_under_way = false);
     }

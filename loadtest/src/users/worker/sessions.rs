@@ -1,4 +1,5 @@
-//! Gives people a session while they want one: in turns, with their cursors, and again when it breaks.
+//! Keeps each user's session open while the scenario wants it. Sign-ins are limited in concurrency, and broken sessions
+//! resume from their cursors.
 
 use std::time::Duration;
 
@@ -20,9 +21,9 @@ use crate::{
     },
 };
 
-/// The shortest and the longest pause between two tries to sign in, as the protocol advises, in microseconds.
+/// The minimum and maximum delay between sign-in attempts that the protocol recommends, in microseconds.
 const BACKOFF: (u64, u64) = (50_000, 3_000_000);
-/// The pause before something is sent again, if the router names none, in microseconds.
+/// The retry delay if the router specifies none, in microseconds.
 pub(super) const RETRY: u64 = 100_000;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -38,36 +39,36 @@ enum Connection {
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct FollowState {
-    /// The session has asked for it.
+    /// Whether the session has requested the follow.
     pub(super) is_asked: bool,
-    /// The router has said that it stands.
+    /// Whether the router has confirmed the follow.
     pub(super) stands: bool,
-    /// A [`Timer::MarkRead`] is set.
+    /// Whether a [`Timer::MarkRead`] is pending.
     pub(super) will_mark: bool,
 }
 
-/// All that is kept of a person beside their follows.
+/// A user's state, apart from their follows.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Person {
     connection: Connection,
     carrier: u16,
-    /// Sessions that were tried, and those since the last welcome.
+    /// The number of sign-in attempts in total. `failures` counts those since the last welcome.
     tries: u32,
     failures: u8,
     has_turn: bool,
     has_joined: bool,
-    /// They have followed before, so a new session resumes.
+    /// Whether the user has followed rooms before, so that a new session counts as a resume.
     resumes: bool,
     pub(super) is_wanted: bool,
-    /// A slow reader who is not reading at the moment.
+    /// Whether the user is a slow reader who is currently not reading.
     pub(super) is_paused: bool,
-    /// The number of their last request.
+    /// The number of the user's last request.
     pub(super) requests: u32,
     pub(super) away_until: u64,
-    /// When the session, or its follows, should have been asked for, and when they were.
+    /// When the session or its follows should have been requested. `requested_at` is when they were.
     due: u64,
     asked: u64,
-    /// How long the router has said to wait after this session.
+    /// The reconnect delay that the router requested for the end of this session.
     pub(super) reconnect_after_ms: Option<u32>,
 }
 
@@ -82,14 +83,14 @@ impl Person {
 }
 
 impl Crowd {
-    /// The carrier of a person's session, if they are online.
+    /// Returns the carrier of a user's session, if the user is online.
     pub(super) fn session(&self, person: u32) -> Option<&wire::Sessions> {
         let state = self.person(person);
         self.carriers[usize::from(state.carrier)].as_ref().filter(|_| state.is_online())
     }
 
-    /// Decides whether a person wants a session at this time, and opens or closes it. Nobody leaves by their own
-    /// wish while they wait for an answer.
+    /// Decides whether a user should have a session at `time`, and opens or closes it. A user does not sign out
+    /// voluntarily while a request is pending.
     pub(super) fn reconsider(&mut self, person: u32, time: u64) {
         let (state, scenario_time) = (self.person(person), time.saturating_sub(self.start));
         let is_present = match self.step {
@@ -116,7 +117,7 @@ impl Crowd {
         self.update_attendance(person, time);
     }
 
-    /// Takes a person's session away until a time, whatever is under way.
+    /// Disconnects a user from `from` until `until`, even if requests are pending.
     pub(super) fn interrupt(&mut self, person: u32, from: u64, until: u64) {
         let until = until.min(self.start + self.plan.scenario.duration.0).max(self.person(person).away_until);
         if until > from {
@@ -136,7 +137,7 @@ impl Crowd {
         }
     }
 
-    /// Records how long a user has been waiting for a session, if they are.
+    /// Records an unfinished sign-in if the user is still waiting for a session.
     pub(super) fn abandon_sign_in(&mut self, person: u32, time: u64) {
         let state = self.person(person);
         if state.is_wanted && !state.is_online() {
@@ -191,7 +192,8 @@ impl Crowd {
         self.turns -= u32::from(std::mem::take(&mut self.person_mut(person).has_turn));
     }
 
-    /// Called whenever something that a person waited for has come: their turn may be over, or they may leave now.
+    /// Called after each response that a user was waiting for. Ends their turn if nothing is pending, and lets them
+    /// sign out.
     pub(super) fn settle(&mut self, person: u32) {
         if !self.person(person).is_online() || self.has_requests(person) {
             return;
@@ -238,7 +240,7 @@ impl Crowd {
         self.issuer.token(&self.plan.account(person), &format!("Person {person}"), TOKEN_LIFE)
     }
 
-    /// Any of the office's routers that can be reached, and another one each time.
+    /// Picks a random reachable router of the user's office. Each attempt makes a new random choice.
     fn choose_carrier(&self, person: u32) -> Option<(u16, &wire::Sessions)> {
         let (routers, socket) = (&self.job.office_routers[self.plan.office(person)], self.plan.has_socket(person));
         let all = routers.iter().map(|router| carriers::number(*router, socket));
@@ -247,7 +249,8 @@ impl Crowd {
         up.nth(dice.below(up.clone().count() as u64) as usize)
     }
 
-    /// The person keeps their turn meanwhile, so that a cluster which turns people away is not sent more of them.
+    /// Schedules another sign-in attempt. The user keeps their turn, so that an overloaded cluster does not get more
+    /// users.
     fn back_off(&mut self, person: u32, hint: Duration) {
         let state = self.person_mut(person);
         let longest = (BACKOFF.0 << state.failures.min(10)).min(BACKOFF.1);
@@ -309,7 +312,7 @@ impl Crowd {
         }
     }
 
-    /// Asks for the rooms that the session does not follow yet.
+    /// Requests the follows that the session has not requested yet.
     pub(super) fn follow_rooms(&mut self, person: u32) {
         let Some(session) = self.session(person).filter(|_| self.step != Step::Join).cloned() else { return };
         for follow in self.follows.of(person) {
@@ -335,7 +338,8 @@ impl Crowd {
         }
     }
 
-    /// A member's follow was refused or ended. If that stays so, the checker will miss their messages.
+    /// Handles a member's follow that was refused or ended, by retrying it. If it keeps failing, the checker reports
+    /// missing messages.
     pub(super) fn on_unfollowed(&mut self, person: u32, follow: usize, status: &Status, now: u64) {
         let state = &mut self.follow_states[follow];
         (state.is_asked, state.stands) = (false, false);
@@ -351,4 +355,4 @@ impl Crowd {
     }
 }
 
-const _: () = assert!(size_of::<Person>() <= 64, "there are millions of them");
+const _: () = assert!(size_of::<Person>() <= 64, "there can be millions of users");

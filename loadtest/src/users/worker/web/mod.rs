@@ -34,7 +34,8 @@ const PUSH_LEVEL: u32 = 4;
 const POLL_INTERVAL: u64 = 15 * SECOND;
 /// The most rooms that a `SyncRooms` request may list as known.
 const MAX_KNOWN_ROOMS: usize = 800;
-/// Roughly the calls of a page that starts. Setup admits fewer users at once by this factor, so that none times out.
+/// The approximate number of calls that a page makes when it loads. Setup admits fewer users at once by this factor, so
+/// that no call times out.
 pub(super) const CALLS_PER_SIGN_IN: u32 = 16;
 
 /// Recurring work of a page.
@@ -46,7 +47,7 @@ pub(super) enum PageTimer {
     Inbox,
 }
 
-/// One user's page.
+/// The state of one user's web client page.
 #[derive(Clone, Copy, Default)]
 struct Page {
     user_id: u128,
@@ -60,7 +61,7 @@ struct Page {
 
 const _: () = assert!(size_of::<Page>() <= 32, "there can be millions of users");
 
-/// What a page reports about a room when it reconnects, in addition to its cursor.
+/// The state that a page reports about a room when it reconnects, in addition to its cursor.
 #[derive(Clone, Copy, Default)]
 struct CachedRoom {
     version: u64,
@@ -71,7 +72,7 @@ struct CachedRoom {
 #[derive(Default)]
 pub(super) struct WebState {
     pages: Vec<Page>,
-    /// By follow.
+    /// Indexed by follow.
     rooms: Vec<CachedRoom>,
     /// The first page of each opened room's members. All users share it.
     members: HashMap<u32, Vec<u128>>,
@@ -183,13 +184,15 @@ impl Crowd {
         }
     }
 
-    /// Sends what the web client sends in a situation. `argument` is its seq, availability or nonce, if it has one.
+    /// Sends the frames that the web client sends in a situation. `argument` is the situation's seq, availability or
+    /// nonce, if it has one.
     pub(super) fn replay(&mut self, person: u32, situation: Situation, room: u32, argument: u64, due: u64) {
         let occurrence = Occurrence { person, operation: situation.operation(), room, argument, due };
         self.replay_after(None, situation, occurrence);
     }
 
-    /// Sends the part of a situation that waits for this method's response, or the part that waits for none.
+    /// Sends the situation's frames that depend on the response to `method`, or the frames without a dependency if it
+    /// is `None`.
     fn replay_after(&mut self, method: Option<&str>, situation: Situation, occurrence: Occurrence) {
         let Occurrence { person, operation, room, argument, due } = occurrence;
         for (id, template) in situation.templates().filter(|(_, template)| template.prerequisite() == method) {

@@ -33,7 +33,7 @@ impl Situation {
         match self {
             Self::SignIn => Operation::SignIn,
             Self::OpenRoom => Operation::OpenRoom,
-            // The message itself is timed as a send, which leaves the read mark that follows it.
+            // The message itself is timed as a send, so only the read mark after it is timed here.
             Self::Read | Self::Send => Operation::ReadMark,
             Self::ScrollBack => Operation::History,
             Self::SetStatus => Operation::Presence,

@@ -85,7 +85,7 @@ impl Crowd {
         Ok(seq)
     }
 
-    /// Uses a response, and times its situation if no other call of it is pending.
+    /// Handles a response, and records its situation's latency if this was the situation's last pending call.
     pub(crate) fn on_recorded_reply(&mut self, person: u32, request: Request, body: &[u8], now: u64) -> Result<()> {
         let Request { kind: Kind::Recorded(template, operation, argument), room, intended, sent, .. } = request else {
             return Ok(());

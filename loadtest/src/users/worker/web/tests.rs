@@ -255,7 +255,7 @@ async fn the_minimal_client_makes_no_calls_and_has_no_page_state() {
 }
 
 #[test]
-fn the_recording_matches_what_sessions_send_by_themselves() {
+fn recorded_hello_and_follow_frames_match_session_code() {
     for template in TEMPLATES.iter() {
         match template.name {
             "hello" => assert_eq!(template.body, "{}", "update `sign_in` in sessions.rs"),
