@@ -1,24 +1,24 @@
-//! Decodes text files as people save them: on Windows, editors and shells write UTF-16, or a byte order mark before
-//! UTF-8.
+//! Decodes text files in the encodings in which users save them. Windows editors and shells write UTF-16, or UTF-8 with
+//! a byte order mark.
 
 use std::path::Path;
 use std::{fs, io};
 
-/// What UTF-8 begins with on Windows.
+/// The UTF-8 byte order mark.
 const MARK: &[u8] = b"\xef\xbb\xbf";
 
-/// The text of a file.
+/// Reads a text file that is in UTF-8 or UTF-16.
 ///
 /// # Errors
-/// When the file cannot be read, or is in an encoding that it does not tell.
+/// Fails if the file cannot be read, or has another encoding.
 pub fn read(path: &Path) -> io::Result<String> {
     read_from(fs::File::open(path)?)
 }
 
-/// The same of what is open already, such as standard input.
+/// Like [`read`], but from an open source such as standard input.
 ///
 /// # Errors
-/// As [`read`].
+/// See [`read`].
 pub fn read_from(mut source: impl io::Read) -> io::Result<String> {
     let mut bytes = Vec::new();
     source.read_to_end(&mut bytes)?;
@@ -28,8 +28,8 @@ pub fn read_from(mut source: impl io::Read) -> io::Result<String> {
     Ok(if text.contains('\n') { text } else { text.replace('\r', "\n") })
 }
 
-/// The UTF-8 of a file that may be UTF-16, without a byte order mark; what is neither stays as it is. No text of ours has a zero
-/// character, so that UTF-16 is known without its mark, too.
+/// Converts UTF-16 to UTF-8, and removes a byte order mark. Other data is returned unchanged. UTF-16 without a mark is
+/// detected by a zero byte in its first character, since none of Hansard's text files contains a NUL.
 pub fn utf8(mut bytes: Vec<u8>) -> Vec<u8> {
     let unit: Option<fn([u8; 2]) -> u16> = match bytes[..] {
         [0xff, 0xfe, ..] => Some(u16::from_le_bytes),
@@ -55,7 +55,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_the_same_however_it_was_saved() {
+    fn utf8_and_utf16_decode_to_the_same_text() {
         let text = "name = \"Zoë \u{1f389}\"\r\n";
         let utf16 = |bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<_>>();
         let (little, big) = (utf16(u16::to_le_bytes), utf16(u16::to_be_bytes));
@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn what_tells_no_encoding_is_refused_with_what_to_do() {
+    fn unknown_encoding_is_rejected_with_a_hint() {
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(&file, b"name = \"Zo\xeb\"").unwrap();
         assert!(read(file.path()).unwrap_err().to_string().contains("save it as UTF-8"));
