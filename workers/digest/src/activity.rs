@@ -1,5 +1,5 @@
-//! Follows the record to learn when each person was last active. A person who writes is not away, even if they mark
-//! nothing as read. Requests for password resets are picked up here as well.
+//! Follows the audit log to learn when each user was last active. A user who writes is not away, even if they mark
+//! nothing as read. This module also picks up requests for password resets.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -12,17 +12,17 @@ use tokio::sync::mpsc;
 
 use crate::resets::{WAITS_US, asked_for};
 
-/// People who are remembered: more than any company has that runs a cluster.
+/// The maximum number of tracked users. It is more than any company with one cluster has.
 const REMEMBERED: usize = 500_000;
-/// Entries of `meta`'s record that a new worker looks back at: what a large company does there in a day.
+/// The number of past `meta` entries that a new worker reads. It is about one day's worth in a large company.
 const LOOKED_BACK: u64 = 10_000;
 
-/// The worker that remembers when each person was last active in a room.
+/// The worker that tracks when each user was last active in a room.
 pub(crate) struct ActivityTracker {
     name: String,
     record: Record,
     clock: Arc<dyn Clock>,
-    /// Told for whom a link for another password is asked for.
+    /// Receives the users for whom a password reset was requested.
     resets: mpsc::Sender<PersonId>,
     last_us: Mutex<HashMap<PersonId, i64>>,
 }
@@ -32,7 +32,7 @@ impl ActivityTracker {
         Self { name: name.to_owned(), record, clock, resets, last_us: Mutex::default() }
     }
 
-    /// When somebody last said or did something, as far as it was heard; 0 if nothing was.
+    /// Returns the time of the user's last observed activity in Unix microseconds, or 0 if there was none.
     pub(crate) fn of(&self, person: PersonId) -> i64 {
         self.last_us.lock().unwrap_or_else(PoisonError::into_inner).get(&person).copied().unwrap_or(0)
     }
@@ -43,7 +43,8 @@ impl Worker for ActivityTracker {
         &self.name
     }
 
-    /// What was said before this worker was ever there tells nothing new. But links that were asked for still wait.
+    /// A new worker skips past room activity, which adds no information. It reads recent `meta` entries, because
+    /// password resets requested there may still be pending.
     async fn begin(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
         if self.record.cursor(&self.name, shard).await?.is_some() {
             return Ok(None);
@@ -57,7 +58,7 @@ impl Worker for ActivityTracker {
             let since_us = self.clock.now_us() - WAITS_US;
             let fresh = entries.iter().filter(|entry| entry.header.time_us > since_us);
             for person in fresh.filter_map(asked_for) {
-                // What finds no place there another operator can still say yes to.
+                // If the queue is full, the request is dropped here, but a second operator can still approve it.
                 let _ = self.resets.try_send(person);
             }
             return Ok(());
@@ -74,7 +75,8 @@ impl Worker for ActivityTracker {
     }
 }
 
-/// Whether it was made without its actor: the answer of somebody who is away, or what became of a scheduled message.
+/// Returns whether the entry was created without its actor being active: an out-of-office reply, or the delivery or
+/// failure of a scheduled message.
 fn is_automatic(entry: &RecordEntry) -> bool {
     if entry.header.request.scheduled_seq().is_some() || entry.header.kind == Kind::ScheduleFailed {
         return true;

@@ -12,7 +12,7 @@ const SKEW: usize = 38;
 const FIRST_DAMPING: usize = 700;
 const FIRST_BIAS: usize = 72;
 
-/// None if it is no address.
+/// Parses an address and converts its domain to ASCII. Returns `None` if the address is invalid.
 pub(crate) fn parse(text: &str) -> Option<Address> {
     let address: Address = text.trim().parse().ok()?;
     let label = |label: &str| if label.is_ascii() { label.to_owned() } else { punycode(&label.to_lowercase()) };
@@ -22,8 +22,8 @@ pub(crate) fn parse(text: &str) -> Option<Address> {
 fn punycode(label: &str) -> String {
     let plain: String = label.chars().filter(char::is_ascii).collect();
     let mut encoded = if plain.is_empty() { "xn--".to_owned() } else { format!("xn--{plain}-") };
-    // The other letters are inserted from the lowest on. A number says how many pairs of letter and place lie between
-    // one insertion and the next.
+    // The non-ASCII characters are inserted in code point order. Each encoded number counts the (character, position)
+    // pairs between one insertion and the next.
     let mut others: Vec<(char, usize)> = label.chars().zip(0..).filter(|(letter, _)| !letter.is_ascii()).collect();
     others.sort_unstable();
     let (mut last_letter, mut next_place, mut bias) = (0x80, 0, FIRST_BIAS);
@@ -50,7 +50,7 @@ fn write_number(encoded: &mut String, mut number: usize, bias: usize) {
     encoded.push(DIGITS[number].into());
 }
 
-/// The bias for the next number.
+/// Returns the bias for the next number.
 fn adapt(damped: usize, places: usize) -> usize {
     let (mut delta, mut bias) = (damped + damped / places, 0);
     while delta > (BASE - LEAST_THRESHOLD) * MOST_THRESHOLD / 2 {

@@ -4,7 +4,7 @@ use hansard_domain::PersonId;
 use hansard_domain::meta::accounts::DigestWish;
 use hansard_proto::cluster::v1 as wire;
 
-/// A person with an e-mail address.
+/// A user with an e-mail address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Addressee {
     pub(crate) person: PersonId,
@@ -13,11 +13,11 @@ pub(crate) struct Addressee {
     pub(crate) language: String,
     pub(crate) time_zone: String,
     pub(crate) wish: DigestWish,
-    /// Since when there is an account: nobody was away before that. Microseconds UTC.
+    /// When the account was created, in Unix microseconds. The user does not count as away before that.
     pub(crate) since_us: i64,
-    /// When the person was last written to, microseconds UTC; 0 for never.
+    /// When the last digest was sent to the user, in Unix microseconds, or 0 if never.
     pub(crate) told_us: i64,
-    /// Of what notes that.
+    /// The revision of the stored `last_digest_us`, for updating it with compare-and-set.
     pub(crate) revision: u64,
 }
 
@@ -37,12 +37,12 @@ impl Addressee {
     }
 }
 
-/// A person's unread messages, over all rooms.
+/// A user's unread messages in all rooms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UnreadSummary {
-    /// When the person last read anything, microseconds UTC; 0 if never.
+    /// When the user last read a message, in Unix microseconds, or 0 if never.
     pub(crate) read_us: i64,
-    /// Since when something waits, microseconds UTC; 0 if nothing does.
+    /// The time of the oldest unread message, in Unix microseconds, or 0 if there is none.
     pub(crate) oldest_us: i64,
     pub(crate) rooms: Vec<UnreadRoom>,
 }
@@ -50,7 +50,7 @@ pub(crate) struct UnreadSummary {
 /// A room with unread messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct UnreadRoom {
-    /// Its name; of a direct one, the other person's.
+    /// The room's name, or for a DM the other user's name.
     pub(crate) name: String,
     pub(crate) peer: Option<PersonId>,
     pub(crate) messages: u64,
@@ -58,7 +58,7 @@ pub(crate) struct UnreadRoom {
 }
 
 impl UnreadSummary {
-    /// Adds what waits in the rooms of one more shard.
+    /// Adds the unread rooms of one more shard.
     pub(crate) fn add(&mut self, told: wire::WaitingOf) {
         self.read_us = self.read_us.max(told.read_us);
         if told.oldest_us != 0 && (self.oldest_us == 0 || told.oldest_us < self.oldest_us) {

@@ -1,4 +1,4 @@
-//! Decides whether a person is due a digest now, or else when to check again.
+//! Decides whether a user is due a digest now, or else when to check again.
 
 use chrono::{DateTime, Timelike, Utc};
 use chrono_tz::Tz;
@@ -8,19 +8,20 @@ use crate::addressee::{Addressee, UnreadSummary};
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;
 
-/// What to do next about a person.
+/// The next action for a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NextStep {
-    /// Nothing before this time, microseconds UTC.
+    /// Check again at this time, in Unix microseconds.
     Look(i64),
-    /// Write.
+    /// Send a digest now.
     Tell,
 }
 
-/// `here_us`: when the person last gave a sign of life; `away_us`: how long one must be away who has not said it.
+/// Decides the next step for a user who was last active at `last_active_us`. `away_us` is the default time away before
+/// a digest, for users who have not set their own.
 pub(crate) fn next(who: &Addressee, waits: &UnreadSummary, here_us: i64, now_us: i64, away_us: i64) -> NextStep {
     let away_us = if who.wish.after_hours > 0 { i64::from(who.wish.after_hours) * HOUR_US } else { away_us };
-    // Whoever comes back now can be away again after that time at the earliest; and what comes now waits as long.
+    // Even if the user returns or a message arrives right now, no digest is due for another `away_us`.
     let earliest_us = now_us.saturating_add(away_us);
     if who.wish.off || waits.messages() + waits.mentions() == 0 || who.told_us >= here_us {
         return NextStep::Look(earliest_us);
@@ -35,14 +36,14 @@ pub(crate) fn next(who: &Addressee, waits: &UnreadSummary, here_us: i64, now_us:
     }
 }
 
-/// Minutes until the person wants to hear anything; 0 if now will do.
+/// Returns the minutes until the user's quiet hours end, or 0 outside quiet hours.
 fn quiet_for(who: &Addressee, now_us: i64) -> u32 {
     let (from, until) = who.wish.quiet;
     let zone: Tz = who.time_zone.parse().unwrap_or(Tz::UTC);
     let now: DateTime<Utc> = DateTime::from_timestamp_micros(now_us).unwrap_or_default();
     let minute = now.with_timezone(&zone).num_seconds_from_midnight() / 60;
     let day = 24 * 60;
-    // Both as they lie behind the beginning of the quiet hours, which may go over midnight.
+    // Measure both from the start of the quiet hours, which may span midnight.
     let (passed, length) = ((minute + day - u32::from(from)) % day, (u32::from(until) + day - u32::from(from)) % day);
     length.saturating_sub(passed)
 }
@@ -79,19 +80,19 @@ mod tests {
 
     // Promise people-are-told.
     #[test]
-    fn who_is_away_for_long_is_told_once_until_they_come_back() {
+    fn absent_user_gets_one_digest_until_they_return() {
         let (day, now) = (24 * HOUR_US, NOON_US);
         let next = |who: &Addressee, waits: &UnreadSummary, here_us| super::next(who, waits, here_us, now, day);
         assert_eq!(next(&ann(), &waits(now - day), now - 2 * day), NextStep::Tell);
         assert_eq!(
             next(&ann(), &waits(now - 5), now - 2 * day),
             NextStep::Look(now - 5 + day),
-            "it waits since a moment"
+            "the unread message is recent"
         );
         assert_eq!(
             next(&ann(), &waits(now - 9 * day), now - HOUR_US),
             NextStep::Look(now - HOUR_US + day),
-            "they were here"
+            "the user was recently active"
         );
         assert_eq!(next(&ann(), &UnreadSummary::default(), 0), NextStep::Look(now + day));
         let told = Addressee { told_us: now - day, ..ann() };
@@ -107,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_written_to_in_their_quiet_hours() {
+    fn quiet_hours_delay_digest_until_they_end() {
         let quiet = |from: u16, until: u16| {
             let wish = DigestWish { quiet: (from * 60, until * 60), ..DigestWish::default() };
             quiet_for(&Addressee { wish, ..ann() }, NOON_US)

@@ -9,52 +9,44 @@ use lettre::message::Mailbox;
 /// The settings of the digest worker.
 #[derive(Clone)]
 pub struct DigestConfig {
-    /// The name under which the cluster keeps how far it is with the record.
+    /// The worker name under which the cluster stores this worker's cursors.
     pub name: String,
-    /// The company's mail server: `smtps://HOST`, or `smtp://HOST`, where STARTTLS encrypts.
+    /// The company's mail server: `smtps://HOST`, or `smtp://HOST` with STARTTLS.
     pub server: String,
-    /// `smtp://` is spoken in plaintext.
+    /// Disables STARTTLS for `smtp://`.
     pub plaintext: bool,
-    /// The authorities that its certificate must come from, PEM; the machine's if absent.
+    /// A PEM file with the CA of the mail server's certificate. Defaults to the system's CAs.
     pub ca: Option<PathBuf>,
-    /// As whom it is used; empty if it asks for nobody's name.
+    /// The SMTP user name. Empty if the server needs no authentication.
     pub user: String,
-    /// That account's password.
     pub password: String,
-    /// Who the letters are from, such as `Hansard <chat@example.com>`.
+    /// The sender of the e-mails, such as `Hansard <chat@example.com>`.
     pub from: String,
-    /// Where people read what waits, such as `https://chat.example.com`.
+    /// The URL of the web client, such as `https://chat.example.com`.
     pub link: String,
-    /// How long somebody must be away who has not said it.
+    /// How long a user must be away to get a digest, unless they have set their own period.
     pub away: Duration,
-    /// How often it is looked who is.
+    /// The interval between checks for users who are due a digest.
     pub every: Duration,
 }
 
-/// Why nobody is written to.
+/// An invalid configuration, or a failure that prevents sending e-mails.
 #[derive(Debug, thiserror::Error)]
 pub enum DigestError {
-    /// The address of the server is none.
     #[error("invalid smtp_url {0:?}: expected smtps://HOST[:PORT] or smtp://HOST[:PORT]")]
     Server(String),
-    /// The sender is none.
     #[error("invalid mail_from {0:?}: expected a sender address, such as \"Hansard <chat@example.com>\"")]
     From(String),
-    /// The link leads nowhere.
     #[error("invalid public_url {0:?}: expected the URL of the web client, such as https://chat.example.com")]
     Link(String),
-    /// The authorities can't be read.
     #[error("cannot read the CA certificates in {path}: {why}; set smtp_ca to a PEM file")]
     Roots {
-        /// The file.
         path: PathBuf,
-        /// Why.
         why: String,
     },
-    /// The mail server can't be used now.
     #[error("the mail server is unavailable: {0}")]
     Mail(String),
-    /// The cluster can't be asked.
+    /// A request to the cluster failed.
     #[error(transparent)]
     Record(#[from] RecordError),
 }
@@ -64,7 +56,7 @@ impl DigestConfig {
         self.from.parse().map_err(|_| DigestError::From(self.from.clone()))
     }
 
-    /// Scheme, host and port.
+    /// Parses the server URL. Returns whether it uses implicit TLS (`smtps`), the host and the port.
     pub(crate) fn place(&self) -> Result<(bool, &str, Option<u16>), DigestError> {
         let wrong = || DigestError::Server(self.server.clone());
         let (scheme, rest) = self.server.split_once("://").ok_or_else(wrong)?;
@@ -115,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_would_reach_nobody_is_refused() {
+    fn invalid_server_link_or_sender_is_rejected() {
         config().check().unwrap();
         for server in ["mail.example.com", "http://mail", "smtp://", "smtp://mail:x", "smtp://me:pw@mail"] {
             assert!(DigestConfig { server: server.to_owned(), ..config() }.check().is_err(), "{server}");

@@ -9,12 +9,12 @@ use crate::address;
 use crate::addressee::{Addressee, UnreadRoom, UnreadSummary};
 use crate::translations::Language;
 
-/// Rooms that are listed; of the others there is the number.
+/// The maximum number of rooms that a digest lists. The remaining rooms are only counted.
 const ROOMS: usize = 20;
-/// Characters of a name.
+/// The maximum number of characters shown of a name.
 const NAME: usize = 100;
 
-/// Says to other programs that nobody wrote it, so that they don't answer (RFC 3834).
+/// Marks the e-mail as automatic, so that other programs do not reply to it (RFC 3834).
 #[derive(Clone)]
 struct AutoSubmitted;
 
@@ -32,7 +32,7 @@ impl Header for AutoSubmitted {
     }
 }
 
-/// Asks Exchange to send no out-of-office replies back (MS-OXCMAIL 2.1.3.2.20), which look at this alone.
+/// Suppresses out-of-office replies from Exchange, which honours only this header (MS-OXCMAIL 2.1.3.2.20).
 #[derive(Clone)]
 struct NoReplies;
 
@@ -50,7 +50,7 @@ impl Header for NoReplies {
     }
 }
 
-/// The letter to somebody; none if their address is none.
+/// Composes a digest. Returns `None` if the recipient's address is invalid.
 pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &UnreadSummary, link: &str) -> Option<Message> {
     let address = address::parse(&who.email)?;
     let language = Language::of(&who.language);
@@ -58,7 +58,7 @@ pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &UnreadSummary, li
     let mut rooms: Vec<&UnreadRoom> = waits.rooms.iter().collect();
     rooms.sort_by_key(|room| std::cmp::Reverse((room.mentions, room.messages)));
     let (shown, more) = (&rooms[..rooms.len().min(ROOMS)], rooms.len().saturating_sub(ROOMS));
-    // The name of a call to that: two servers that got it know it for one.
+    // The Message-ID is deterministic, so that mail servers can recognise duplicates of the same digest.
     let id = format!("<{}.{}@{}>", who.person, who.revision, from.email.domain());
     let builder = Message::builder()
         .from(from.clone())
@@ -74,20 +74,20 @@ pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &UnreadSummary, li
     builder.multipart(parts).ok()
 }
 
-/// The letter with the link by which somebody chooses another password; none if their address is none.
+/// Composes the e-mail with a password reset link. Returns `None` if the recipient's address is invalid.
 pub(crate) fn compose_reset(from: &Mailbox, who: &Addressee, link: &str) -> Option<Message> {
     let language = Language::of(&who.language);
     with_link(from, who, [language.choose(), language.reset(), language.choose(), language.not_asked()], link)
 }
 
-/// The letter that reminds somebody of `count` saved messages; none if their address is none.
+/// Composes a reminder about `count` saved messages. Returns `None` if the recipient's address is invalid.
 pub(crate) fn compose_reminder(from: &Mailbox, who: &Addressee, count: usize, link: &str) -> Option<Message> {
     let language = Language::of(&who.language);
     let (subject, intro) = (language.reminder_subject(count), language.reminder_intro());
     with_link(from, who, [&subject, intro, language.open_saved(), language.reminder_why()], link)
 }
 
-/// A letter that is a sentence and a link.
+/// Composes an e-mail that consists of an introduction, a link and a footer.
 fn with_link(
     from: &Mailbox,
     who: &Addressee,
@@ -138,7 +138,7 @@ fn page(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link
     if more > 0 {
         items.push_str(&format!("<li>{}</li>\n", escaped(&language.more(more))));
     }
-    // Short lines, as some encodings break long ones anywhere.
+    // Keep the lines short, because some transfer encodings break long lines at any position.
     format!(
         "<!doctype html><html lang=\"{}\"><meta charset=\"utf-8\">\n\
          <body style=\"font-family: sans-serif; line-height: 1.5\">\n<p>{}</p>\n<p>{}</p>\n<ul>\n{items}</ul>\n\
@@ -152,7 +152,7 @@ fn page(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link
     )
 }
 
-/// A name in one line.
+/// Replaces control characters in a name with spaces, and truncates it to [`MAX_NAME_CHARS`].
 fn line(name: &str) -> String {
     let plain = name.chars().map(|letter| if letter.is_control() { ' ' } else { letter });
     plain.take(NAME).collect::<String>().trim().to_owned()
@@ -194,7 +194,7 @@ mod tests {
 
     // Promise people-are-told.
     #[test]
-    fn names_stay_text_in_heads_lines_and_pages() {
+    fn names_cannot_inject_headers_or_html() {
         let (whole, text, page) = letter("Ann\r\nBcc: all@example.com", "<img src=x>\n\nfoo", "en");
         let head = whole.split("\r\n\r\n").next().unwrap();
         assert!(!head.lines().any(|line| line.starts_with("Bcc")), "{head}");
@@ -206,7 +206,7 @@ mod tests {
 
     // Promise two-person-rule.
     #[test]
-    fn a_link_for_another_password_goes_to_the_person_alone() {
+    fn reset_link_is_sent_only_to_the_user() {
         let who = Addressee {
             person: PersonId::from_bytes([1; 16]),
             name: "Ann\r\nBcc: all@example.com".to_owned(),
@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn people_are_written_to_in_their_language() {
+    fn email_uses_the_recipients_language() {
         let (_, text, page) = letter("Jörg", "Brücken", "de-AT");
         assert!(
             text.contains("Guten Tag Jörg")

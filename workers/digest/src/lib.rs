@@ -1,9 +1,9 @@
-//! Digests: e-mails that tell people who have been away that there are unread messages, and where, but never what the
-//! messages say.
+//! Digests: e-mails that tell absent users how many unread messages they have and in which rooms. They never include
+//! message content.
 //!
-//! A person is away if they have neither read nor written anything for a period that the company, or they themselves,
-//! have set. They get one digest, and no other until they come back. A digest is noted in `meta` before it is sent, so
-//! none is sent twice, even if a process crashes or several run at once.
+//! A user is away if they have neither read nor written anything for a period that the company or the user has set.
+//! They get one digest, and no other until they return. A digest is recorded in `meta` before it is sent, so none is
+//! sent twice, even if a process crashes or several run at once.
 
 mod activity;
 mod address;

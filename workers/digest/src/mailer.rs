@@ -9,9 +9,9 @@ use lettre::{AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor};
 
 use crate::config::{DigestConfig, DigestError};
 
-/// How long it may take for an answer.
+/// The timeout for each SMTP command.
 const ANSWER: Duration = Duration::from_secs(30);
-/// Where mail programs hand letters in: encrypted from the start, or by STARTTLS.
+/// The default submission ports, for implicit TLS and for STARTTLS.
 const PORTS: (u16, u16) = (465, 587);
 
 /// The client for the mail server. It reuses its connections.
@@ -20,16 +20,18 @@ pub(crate) struct Mailer(AsyncSmtpTransport<Tokio1Executor>);
 /// The outcome of handing an e-mail to the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SendOutcome {
-    /// The server has it.
+    /// The server accepted the e-mail.
     Yes,
-    /// It surely has not, and may take it later: also what it refuses for good may be mended, such as the sender's address.
+    /// The server rejected the e-mail, so it is safe to retry. Even a permanent error may be fixed later, such as a
+    /// wrong sender address.
     NotTaken(String),
-    /// Nobody knows: the connection broke in the midst.
+    /// The connection failed during the transfer, so the server may or may not have the e-mail.
     Unknown(String),
 }
 
 impl Mailer {
-    /// Letters go out in the name of this domain: mail servers refuse who greets them as `localhost` (RFC 5321, 4.1.4).
+    /// Creates a client that uses `domain` in its EHLO greeting, because mail servers reject clients that call
+    /// themselves `localhost` (RFC 5321, 4.1.4).
     pub(crate) fn new(config: &DigestConfig, domain: &str) -> Result<Self, DigestError> {
         let (encrypted, host, port) = config.place()?;
         let broken = |error: lettre::transport::smtp::Error| DigestError::Mail(error.to_string());
@@ -60,7 +62,7 @@ impl Mailer {
         Ok(Self(server.build()))
     }
 
-    /// Whether it takes letters now, as far as it says.
+    /// Checks that the server is reachable and responds.
     pub(crate) async fn check(&self) -> Result<(), DigestError> {
         match self.0.test_connection().await {
             Ok(true) => Ok(()),

@@ -1,6 +1,7 @@
-//! Sends the reminders that people have set for saved messages. An e-mail names neither the message nor its room.
+//! Sends the reminders that users have set for saved messages. The e-mail names neither the message nor its room.
 //!
-//! A worker claims a reminder for some minutes and ends it once the mail server has it, so it keeps nothing itself.
+//! A worker claims a reminder for a few minutes, and completes it once the mail server has accepted the e-mail. The
+//! worker therefore stores no state.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -16,13 +17,13 @@ use crate::letter::compose_reminder;
 use crate::mailer::SendOutcome;
 use crate::rounds::Digest;
 
-/// How late a reminder comes at most while all is well.
+/// The maximum interval between polls for due reminders, which bounds their delay in normal operation.
 const EVERY: Duration = Duration::from_secs(20);
-/// A reminder that has been due for longer is not sent any more, as when the worker is set up late; microseconds.
+/// A reminder that is overdue by more than this is not sent, for example when the worker is deployed late.
 const STALE_US: i64 = 24 * 3_600 * 1_000_000;
 
 impl Digest {
-    /// Sends reminders as they become due, for ever.
+    /// Sends reminders as they become due. Never returns.
     pub(crate) async fn reminders(&self) -> Infallible {
         loop {
             if let Err(error) = self.remind().await {
@@ -32,11 +33,11 @@ impl Digest {
         }
     }
 
-    /// Sends one e-mail to each person for all their reminders that are due.
+    /// Sends each user one e-mail for all their due reminders.
     async fn remind(&self) -> Result<(), DigestError> {
         let mut shards_of: BTreeMap<bytes::Bytes, Vec<ShardId>> = BTreeMap::new();
         for shard in self.record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-            // A shard without a leader holds up only its own reminders.
+            // A shard without a leader delays only its own reminders.
             match self.record.reminded(shard).await {
                 Ok(people) => people.into_iter().for_each(|person| shards_of.entry(person).or_default().push(shard)),
                 Err(error) => tracing::warn!(%error, %shard, "failed to read a shard's reminders; retrying"),
@@ -55,7 +56,7 @@ impl Digest {
     }
 
     async fn remind_one(&self, who: &Addressee, shards: &[ShardId]) -> Result<(), DigestError> {
-        // A server that is away is found out first, so that the reminders go as soon as it is back.
+        // Check the server before claiming, so that the reminders can be sent as soon as it recovers.
         if let Err(error) = self.mailer.check().await {
             self.counters.failed.inc();
             return Err(error);

@@ -1,5 +1,5 @@
-//! Sends the password reset links that operators request. A link goes to the person's own address, and no one else sees
-//! it.
+//! Sends the password reset links that operators request. A link goes only to the user's own address, and no one else
+//! sees it.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -17,14 +17,15 @@ use crate::letter::compose_reset;
 use crate::mailer::SendOutcome;
 use crate::rounds::Digest;
 
-/// Before a server or a cluster that was away is tried again.
+/// The delay before a retry after the mail server or the cluster was unavailable.
 const AGAIN: Duration = Duration::from_secs(10);
-/// How long somebody waits for a link at most, microseconds: as long as the second person's yes would be good.
+/// The maximum age of a reset request that is still sent. It equals the time for which a second operator could approve
+/// the request.
 pub(crate) const WAITS_US: i64 = 24 * 3_600 * 1_000_000;
-/// How often a letter is handed to a server that puts it off.
+/// The maximum number of attempts to send a reset e-mail that the server rejects.
 const TRIES: u32 = 30;
 
-/// For whom an entry of `meta`'s record asks for a link.
+/// Returns the user for whom a `meta` entry requests a password reset, if it is such a request.
 pub(crate) fn asked_for(entry: &RecordEntry) -> Option<PersonId> {
     let content = entry.content().filter(|_| entry.header.kind == Kind::ActAsked && entry.header.refused.is_none())?;
     match AccountAction::from_content(Kind::ActAsked, &content) {
@@ -34,7 +35,7 @@ pub(crate) fn asked_for(entry: &RecordEntry) -> Option<PersonId> {
 }
 
 impl Digest {
-    /// Sends such links as they are asked for, for ever.
+    /// Sends reset links as they are requested. Never returns.
     pub(crate) async fn resets(&self) -> Infallible {
         let (mut asked, mut waiting) = (self.resets.lock().await, Vec::new());
         loop {
@@ -53,9 +54,9 @@ impl Digest {
         }
     }
 
-    /// Makes a link and sends it. Without an error there is nothing more to do.
+    /// Creates a reset link and sends it. The caller should retry only after an error.
     async fn reset(&self, person: PersonId) -> Result<(), DigestError> {
-        // Before there is a link, as nobody else can send it.
+        // Check the server before creating the link, because no other process could send that link later.
         self.mailer.check().await?;
         let mut secret = [0; 32];
         OsEntropy.fill(&mut secret);

@@ -1,4 +1,4 @@
-//! The main loop: periodically finds the people who are away, and sends their digests.
+//! The main loop, which periodically finds the users who are away and sends their digests.
 
 use std::collections::{BTreeSet, HashMap};
 use std::convert::Infallible;
@@ -21,14 +21,14 @@ use crate::config::{DigestConfig, DigestError};
 use crate::letter::compose;
 use crate::mailer::{Mailer, SendOutcome};
 
-/// People about whom a shard is asked at once: each takes some reads of rows.
+/// The number of users in one query to a shard. Each user costs several row reads.
 const AT_ONCE: usize = 100;
-/// How often somebody's letter is tried again that the server does not take now.
+/// The maximum number of attempts to send a digest that the server rejects.
 const TRIES: u32 = 8;
-/// Between two such tries, microseconds: servers that put strangers off let them in after some minutes.
+/// The delay between attempts. Servers that use greylisting accept an unknown sender after a few minutes.
 const AGAIN_US: i64 = 10 * 60 * 1_000_000;
 
-/// Links for other passwords that wait: more than operators can ask for in a while.
+/// The capacity of the password reset queue, which is more than operators can request in a short time.
 const RESETS: usize = 1_000;
 
 /// Counts the e-mails that were sent, and those that failed.
@@ -39,7 +39,6 @@ pub struct Counters {
 }
 
 impl Counters {
-    /// Shows them.
     pub fn register(&self, metrics: &Metrics) {
         metrics.register(|registry| {
             registry.register("digests_sent", "E-mails accepted by the mail server", self.sent.clone());
@@ -55,28 +54,28 @@ pub struct Digest {
     pub(crate) mailer: Mailer,
     pub(crate) record: Record,
     activity: Arc<ActivityTracker>,
-    /// For whom a link for another password was asked for.
+    /// The users for whom a password reset was requested.
     pub(crate) resets: Mutex<mpsc::Receiver<PersonId>>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) counters: Counters,
 }
 
-/// What is remembered about a person from one check to the next.
+/// The state kept for a user between checks.
 #[derive(Clone, Copy, Debug, Default)]
 struct Plan {
-    /// Nothing is to be done before, microseconds UTC.
+    /// The time of the next check, in Unix microseconds.
     look_us: i64,
-    /// By what the person had wished then: another wish is looked at at once.
+    /// The user's preferences at the last check. If they change, the user is checked again at once.
     wish: DigestWish,
-    /// Tries of a letter that the server has put off.
+    /// The number of rejected attempts to send the current digest.
     tries: u32,
 }
 
 impl Digest {
-    /// Nobody is asked yet.
+    /// Creates the worker without connecting to anything.
     ///
     /// # Errors
-    /// The configuration would reach nobody.
+    /// Fails if the configuration is invalid.
     pub fn new(
         config: DigestConfig,
         record: Record,
@@ -91,10 +90,10 @@ impl Digest {
         Ok(Self { config, from, mailer, record, activity, resets: Mutex::new(resets), clock, counters })
     }
 
-    /// Writes to people for ever. It can be dropped at any moment.
+    /// Sends e-mails until an error occurs. The future can be dropped at any time.
     ///
     /// # Errors
-    /// What no waiting mends: a certificate that is refused, another process of the same name.
+    /// Fails on errors that a retry cannot fix, such as a refused certificate or another process with the same name.
     pub async fn run(&self) -> Result<Infallible, DigestError> {
         tokio::select! {
             ended = hansard_record::run(&self.record, self.activity.clone(), Until::Stopped) => {
@@ -165,7 +164,7 @@ impl Digest {
         Ok(())
     }
 
-    /// Writes to somebody, once that is noted: what comes between, such as the end of this process, costs the letter, and doubles none.
+    /// Records the digest in `meta`, and then sends it. A crash in between loses the e-mail, but never duplicates it.
     async fn tell(
         &self,
         who: &Addressee,
@@ -173,7 +172,7 @@ impl Digest {
         now_us: i64,
         plan: &mut Plan,
     ) -> Result<(), DigestError> {
-        // A server that is away is found out before.
+        // Check the server first, so that an outage does not use up the user's digest.
         if let Err(error) = self.mailer.check().await {
             self.counters.failed.inc();
             return Err(error);
@@ -185,7 +184,7 @@ impl Digest {
             return Ok(());
         };
         if !self.record.note_digest(who.person, who.revision, now_us).await? {
-            // Another one was faster.
+            // Another worker recorded this digest first.
             return Ok(());
         }
         match self.mailer.send(letter).await {
@@ -209,7 +208,7 @@ impl Digest {
         Ok(())
     }
 
-    /// Direct rooms are called as the other person is.
+    /// Names each DM after the other user.
     async fn name_peers(&self, waits: &mut UnreadSummary) -> Result<(), DigestError> {
         let peers: BTreeSet<PersonId> = waits.rooms.iter().filter_map(|room| room.peer).collect();
         if peers.is_empty() {

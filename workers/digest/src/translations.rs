@@ -1,6 +1,5 @@
 //! The texts of the e-mails, in the languages of the web client.
 
-/// A language.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Language {
     English,
@@ -8,7 +7,7 @@ pub(crate) enum Language {
 }
 
 impl Language {
-    /// The one that somebody's settings name, such as `de-AT`; English for others.
+    /// Returns the language of a locale such as `de-AT`. Unsupported locales give English.
     pub(crate) fn of(locale: &str) -> Self {
         match locale.to_ascii_lowercase().split(['-', '_']).next() {
             Some("de") => Self::German,
@@ -16,7 +15,7 @@ impl Language {
         }
     }
 
-    /// For the page's head.
+    /// Returns the value for the HTML `lang` attribute.
     pub(crate) fn code(self) -> &'static str {
         if self == Self::German { "de" } else { "en" }
     }
@@ -44,7 +43,7 @@ impl Language {
         }
     }
 
-    /// How much waits in a room.
+    /// Describes the numbers of unread messages and mentions in a room.
     pub(crate) fn count(self, messages: u64, mentions: u64) -> String {
         let messages = match (self, messages) {
             (Self::English, 1) => "1 message".to_owned(),
@@ -61,7 +60,7 @@ impl Language {
         }
     }
 
-    /// Rooms that are not listed.
+    /// Returns the line that counts the rooms that are not listed.
     pub(crate) fn more(self, rooms: usize) -> String {
         match self {
             Self::English => format!("and {rooms} more"),
