@@ -1,10 +1,10 @@
-//! The settings of the push worker, and what can be wrong with them.
+//! The settings of the push worker, and their validation.
 
 use std::path::PathBuf;
 
 use hansard_domain::meta::accounts::push::is_host_pattern;
 
-/// Push services that can be allowed: each has a queue and connections of its own.
+/// The maximum number of allowed push services. Each has its own queue and connections.
 const MAX_HOSTS: usize = 32;
 
 /// The settings of the push worker.
@@ -12,20 +12,19 @@ const MAX_HOSTS: usize = 32;
 pub struct PushConfig {
     /// The file with the VAPID key: P-256, PKCS #8, PEM.
     pub key: PathBuf,
-    /// Where push services reach the operators: a `mailto:` or `https:` address.
+    /// A `mailto:` or `https:` address at which push services can contact the operators.
     pub contact: String,
-    /// The push services that may be posted to.
+    /// The host patterns of the allowed push services.
     pub hosts: Vec<String>,
-    /// An HTTP proxy; empty for none.
+    /// The URL of an HTTP proxy, or empty for none.
     pub proxy: String,
-    /// Authorities that count besides the machine's, PEM.
+    /// A PEM file of CAs that are trusted in addition to the system's.
     pub ca: Option<PathBuf>,
 }
 
-/// Why the worker does not start.
+/// An invalid configuration of the push worker.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
-    /// The key can't be read.
     #[error("cannot load vapid_key {0:?} ({1}): create a key with `hansard key vapid FILE`")]
     Key(PathBuf, String),
     /// Push services would refuse the contact.
@@ -34,16 +33,14 @@ pub enum ConfigError {
          mailto:it@example.com; Apple refuses localhost"
     )]
     Contact(String),
-    /// The allow-list is none.
     #[error(
         "invalid push_hosts {0:?}: expected 1 to {MAX_HOSTS} lower-case host names, such as fcm.googleapis.com or \
          *.push.apple.com"
     )]
     Hosts(Vec<String>),
-    /// The proxy's address is none. It is not shown, since it may hold a password.
+    /// The proxy's URL is invalid. The error omits it, because it may contain a password.
     #[error("invalid proxy: expected http://HOST:PORT or http://USER:PASSWORD@HOST:PORT")]
     Proxy,
-    /// The authorities can't be read.
     #[error("cannot load a certificate from push_ca {0:?}: set it to a readable PEM file")]
     Authorities(PathBuf),
 }

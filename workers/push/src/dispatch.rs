@@ -1,4 +1,4 @@
-//! Finds the browsers of those whose turn it is, and hands them to their push services.
+//! Finds the browsers of the users who are due a push, and passes the deliveries to their push services.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -15,11 +15,11 @@ use crate::schedule::PushKind;
 use crate::service::Delivery;
 use crate::{Push, retry};
 
-/// How often the schedule is looked at.
+/// How often the schedule is polled.
 const TICK: Duration = Duration::from_millis(200);
 
 impl Push {
-    /// All deliveries run side by side; each service bounds its own.
+    /// Runs all deliveries concurrently. Each push service applies its own limits.
     pub(crate) async fn dispatch(&self) -> Result<Infallible, RecordError> {
         let rounds = stream::repeat(()).then(|()| self.next_deliveries()).boxed();
         let deliveries = rounds.map_ok(|round| stream::iter(round).map(Ok::<_, RecordError>)).try_flatten().boxed();
@@ -36,7 +36,7 @@ impl Push {
                 for subscription in subscriber.subscriptions.iter().flat_map(|bytes| Subscription::decode(bytes)) {
                     let wants_peace = subscriber.busy
                         || is_quiet(&subscriber.settings, &subscription.target.time_zone, self.clock.now_us());
-                    // People choose the times of reminders and tests themselves.
+                    // Reminders and tests ignore quiet hours, because the user chose their time.
                     let kinds = due.get(&person).into_iter().flatten();
                     let kinds = kinds.filter(|kind| match kind {
                         PushKind::Messages => !wants_peace,

@@ -1,4 +1,4 @@
-//! RFC 8291: a body that only the subscribed browser can read, as one record of RFC 8188's `aes128gcm`.
+//! Encrypts a push body for the subscribed browser (RFC 8291), as one record of RFC 8188's `aes128gcm`.
 
 use aws_lc_rs::aead::{AES_128_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use aws_lc_rs::agreement::{self, ECDH_P256, PrivateKey, UnparsedPublicKey};
@@ -6,13 +6,13 @@ use aws_lc_rs::error::Unspecified;
 use aws_lc_rs::{hmac, rand};
 use hansard_domain::meta::accounts::push::PushTarget;
 
-/// Bytes to which each text is padded, so that a push service can't tell one kind from another.
+/// The size to which every text is padded, so that a push service cannot distinguish the kinds of push.
 const PADDED_BYTES: usize = 64;
 const RECORD_SIZE: u32 = 4_096;
-/// Ends the text of the last record.
+/// Marks the end of the text in the last record.
 const DELIMITER: u8 = 2;
 
-/// Fails if the browser's key is no point of the curve.
+/// Encrypts `text` for a browser. Fails if the browser's key is not a point on the curve.
 pub(crate) fn encrypt(target: &PushTarget, text: &[u8]) -> Result<Vec<u8>, Unspecified> {
     let mut salt = [0; 16];
     rand::fill(&mut salt)?;
@@ -39,7 +39,7 @@ fn seal(
     Ok([salt, &RECORD_SIZE.to_be_bytes(), &[public.len() as u8], public, &record].concat())
 }
 
-/// The first block of HKDF with SHA-256, as section 3.4 spells it out.
+/// Returns the first block of HKDF-SHA-256, as written out in RFC 8291, section 3.4.
 fn hkdf(salt: &[u8], secret: &[u8], info: &[u8]) -> hmac::Tag {
     let mac = |key: &[u8], data: &[u8]| hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, key), data);
     mac(mac(salt, secret).as_ref(), &[info, &[1]].concat())
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_example_of_rfc_8291_comes_out_and_all_bodies_have_one_length() {
+    fn encryption_matches_rfc_8291_example_and_hides_length() {
         let bytes = |text: &str| BASE64URL_NOPAD.decode(text.as_bytes()).unwrap();
         let target = PushTarget {
             p256dh: bytes("BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4"),

@@ -1,4 +1,4 @@
-//! Requests by HTTPS, directly or through a proxy's tunnel, on connections that are used again. No redirect is followed.
+//! An HTTPS client with connection reuse and optional proxy tunnelling. It does not follow redirects.
 
 use std::collections::VecDeque;
 use std::path::Path;
@@ -22,11 +22,11 @@ use tower::{BoxError, ServiceExt};
 
 use crate::config::ConfigError;
 
-/// A connection that has rested longer is not used again: a firewall may have forgotten it without a word.
+/// A connection that has been idle for longer is not reused, because a firewall may have silently dropped it.
 const MAX_IDLE_TIME: Duration = Duration::from_secs(30);
-/// Connections that rest, of all services.
+/// The maximum number of idle connections, over all services.
 const MAX_IDLE: usize = 128;
-/// Bytes of an answer's body, which is read only to free its connection.
+/// The maximum size of a response body. The body is read only so that the connection can be reused.
 const MAX_ANSWER_BYTES: usize = 16 << 10;
 
 struct IdleConnection {
@@ -38,7 +38,7 @@ struct IdleConnection {
 pub(crate) struct Https {
     tls: TlsConnector,
     proxy: Option<Tunnel<HttpConnector>>,
-    /// The newest first.
+    /// The idle connections, newest first.
     idle: Mutex<VecDeque<IdleConnection>>,
 }
 
@@ -100,7 +100,7 @@ impl Https {
         };
         let secure = self.tls.connect(name, plain.into_inner()).await?;
         let (sender, connection) = http1::handshake(TokioIo::new(secure)).await?;
-        // It ends when its sender is dropped.
+        // The connection task exits when its sender is dropped.
         tokio::spawn(connection);
         Ok(sender)
     }

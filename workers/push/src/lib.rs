@@ -1,15 +1,15 @@
-//! Web Push: wakes the browsers of people who have something unread. A push says nothing of who wrote what or where; the
-//! browser asks a router for that.
+//! Web Push: wakes the browsers of users who have unread messages. A push contains no author, text or room; the browser
+//! fetches those from a router.
 //!
-//! | module | does |
+//! | module | purpose |
 //! |---|---|
-//! | `watch` | asks each shard whom its new entries notify, and whose reminders come due |
-//! | `schedule` | holds what is to be pushed, and spaces the pushes of each person |
+//! | `watch` | polls each shard for the users whom new entries notify, and for due reminders |
+//! | `schedule` | holds the pending pushes, and limits how often each user gets one |
 //! | `dispatch`, `quiet` | find the browsers that may be woken now |
-//! | `service` | posts to one push service (RFC 8030), within bounds of its own |
+//! | `service` | posts to one push service (RFC 8030), with separate limits for each service |
 //! | `https`, `encrypt`, `vapid` | connections, the body (RFC 8291), and the sender's signature (RFC 8292) |
 //!
-//! The worker keeps nothing. Browsers show a message once, so a push may be repeated.
+//! The worker stores no state. Repeating a push is harmless, because browsers show each message only once.
 
 mod config;
 mod dispatch;
@@ -36,7 +36,7 @@ pub struct Push {
     record: Record,
     clock: Arc<dyn Clock>,
     sender: PushSender,
-    /// One for each of the sender's hosts.
+    /// One service for each of `sender.hosts`, in the same order.
     services: Vec<service::Service>,
     vapid: vapid::Vapid,
     https: https::Https,
@@ -45,10 +45,10 @@ pub struct Push {
 }
 
 impl Push {
-    /// Nobody is asked yet.
+    /// Creates the worker without connecting to anything.
     ///
     /// # Errors
-    /// The configuration would reach nobody.
+    /// Fails if the configuration is invalid.
     pub fn new(
         config: PushConfig,
         record: Record,
@@ -63,10 +63,10 @@ impl Push {
         Ok(Self { record, clock, sender, services, vapid, https, schedule: schedule::Schedule::default(), counters })
     }
 
-    /// Sends pushes for ever. It can be dropped at any moment.
+    /// Sends pushes until an error occurs. The future can be dropped at any time.
     ///
     /// # Errors
-    /// What no waiting mends, such as a certificate that is refused.
+    /// Fails on errors that a retry cannot fix, such as a refused certificate.
     pub async fn run(&self) -> Result<Infallible, RecordError> {
         self.publish().await?;
         tokio::select! {
@@ -76,7 +76,7 @@ impl Push {
     }
 }
 
-/// Repeats a call for as long as the nodes are out of reach.
+/// Retries a call for as long as the nodes are unreachable.
 async fn retry<T, F: Future<Output = Result<T, RecordError>>>(call: impl Fn() -> F) -> Result<T, RecordError> {
     loop {
         match call().await {

@@ -1,10 +1,10 @@
-//! Quiet hours, as the web client keeps them in the account's settings.
+//! Evaluates the quiet hours that the web client stores in the account's settings.
 
 use chrono::{DateTime, Datelike, NaiveTime, Weekday};
 use chrono_tz::Tz;
 use serde_json::Value;
 
-/// Whether a browser in this time zone is within its person's quiet hours.
+/// Returns whether the user's quiet hours apply at `now_us`, for a browser in `time_zone`.
 pub(crate) fn is_quiet(settings: &str, time_zone: &str, now_us: i64) -> bool {
     let settings: Value = serde_json::from_str(settings).unwrap_or_default();
     let now = DateTime::from_timestamp_micros(now_us).unwrap_or_default();
@@ -17,7 +17,7 @@ pub(crate) fn is_quiet(settings: &str, time_zone: &str, now_us: i64) -> bool {
     if from <= to { (from..to).contains(&now.time()) } else { !(to..from).contains(&now.time()) }
 }
 
-/// Whether urgent messages get through, which they do unless the person has said no.
+/// Returns whether urgent messages override quiet hours. They do unless the user has opted out.
 pub(crate) fn takes_urgent(settings: &str) -> bool {
     serde_json::from_str::<Value>(settings).unwrap_or_default()["web"]["takesUrgent"] != false
 }
@@ -27,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quiet_hours_count_where_the_browser_is_and_across_midnight() {
+    fn quiet_hours_use_browser_time_zone_and_span_midnight() {
         let hours = |from: &str, to: &str| format!(r#"{{"web":{{"quietFrom":"{from}","quietTo":"{to}"}}}}"#);
         let at_18_us = 18 * 3_600 * 1_000_000;
         assert!(is_quiet(&hours("19:00", "08:00"), "Europe/Berlin", at_18_us));

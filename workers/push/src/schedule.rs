@@ -1,4 +1,4 @@
-//! What is to be pushed to whom. A person has one place for each kind, so the number of people bounds it.
+//! The pending pushes. Each user has one slot for each kind of push, so the number of users bounds the size.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -7,21 +7,21 @@ use std::time::Duration;
 use hansard_domain::PersonId;
 use tokio::time::Instant;
 
-/// Between two pushes of one kind to a person. What comes meanwhile goes as one.
+/// The minimum interval between two pushes of one kind to a user. Pushes added in between are merged into one.
 const SPACING: Duration = Duration::from_secs(3);
 
 /// Why a browser is woken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum PushKind {
     Messages,
-    /// Messages of which one is urgent.
+    /// New messages, of which at least one is urgent.
     Urgent,
     Reminder,
     Test,
 }
 
 impl PushKind {
-    /// All that a push says.
+    /// Returns the entire payload of a push of this kind.
     pub(crate) fn text(self) -> &'static [u8] {
         match self {
             Self::Messages | Self::Urgent => b"messages",
@@ -45,7 +45,7 @@ impl Schedule {
         slots.entry((person, kind)).or_insert(Slot { is_wanted: true, not_before: now }).is_wanted = true;
     }
 
-    /// Takes what may go now.
+    /// Removes and returns the pushes that are due at `now`.
     pub(crate) fn take(&self, now: Instant) -> HashMap<PersonId, Vec<PushKind>> {
         let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         slots.retain(|_, slot| slot.is_wanted || slot.not_before > now);
@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_burst_goes_as_one_push_at_once_and_one_afterwards() {
+    fn burst_gives_one_immediate_and_one_delayed_push() {
         let (schedule, now) = (Schedule::default(), Instant::now());
         for expected in [1, 0, 0] {
             schedule.add(PersonId::default(), PushKind::Messages, now);

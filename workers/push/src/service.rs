@@ -1,4 +1,5 @@
-//! RFC 8030: posts pushes. Each push service has a queue, a rate and connections of its own, so a slow one delays no other.
+//! Posts pushes (RFC 8030). Each push service has its own queue, rate limit and connections, so a slow service does not
+//! delay the others.
 
 use std::collections::HashSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -20,22 +21,24 @@ use crate::encrypt::encrypt;
 use crate::schedule::PushKind;
 use crate::{Push, retry};
 
-/// Of one service: requests under way, requests a second, and pushes that wait. Further ones are dropped.
+/// The limits per service on concurrent requests, requests per second, and queued pushes. Pushes that do not fit in the
+/// queue are dropped.
 const MAX_IN_FLIGHT: usize = 32;
 const MAX_PER_SECOND: u32 = 500;
 const MAX_QUEUED: usize = 20_000;
-/// How long a request may take, with its connection.
+/// The timeout for one request, including connecting.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Seconds before each try, unless the service asks for more.
+/// The delay in seconds before each attempt, unless the service requests a longer one.
 const PAUSES_S: [u64; 4] = [0, 1, 10, 60];
-/// The longest `Retry-After` that is waited for, seconds.
+/// The cap on a service's `Retry-After` delay.
 const MAX_RETRY_AFTER_S: u64 = 600;
-/// How long a service keeps a push for a device that is off, seconds.
+/// How long a service keeps a push for an offline device.
 const TTL_S: u32 = 24 * 3_600;
-/// After 20 pushes with a topic Google delivers one in three minutes to a device, so it is told none.
+/// After 20 pushes with a topic, Google delivers only one every three minutes to a device. So no topic is sent to this
+/// host.
 const THROTTLES_TOPICS: &str = "fcm.googleapis.com";
 
-/// Counts what became of pushes.
+/// Counts pushes by outcome.
 #[derive(Clone, Debug, Default)]
 pub struct Counters {
     sent: Counter,
@@ -44,7 +47,6 @@ pub struct Counters {
 }
 
 impl Counters {
-    /// Shows them.
     pub fn register(&self, metrics: &Metrics) {
         metrics.register(|registry| {
             registry.register("pushes_sent", "Notifications accepted by a push service", self.sent.clone());
@@ -61,17 +63,17 @@ pub(crate) struct Delivery {
     pub(crate) subscription: Subscription,
 }
 
-/// A subscription, by its time, which is unique in a cluster, and what is pushed to it.
+/// Identifies a queued push: the subscription's creation time, which is unique in a cluster, and the kind of push.
 type QueueKey = (i64, PushKind);
 
-/// The bounds of one push service.
+/// The queue and limits of one push service.
 pub(crate) struct Service {
     queued: Mutex<HashSet<QueueKey>>,
     in_flight: Semaphore,
     rate: Mutex<Bucket>,
 }
 
-/// A place in a service's queue, until it is dropped.
+/// Holds a place in a service's queue until it is dropped.
 struct Queued<'a>(&'a Service, QueueKey);
 
 impl Drop for Queued<'_> {
@@ -86,7 +88,7 @@ impl Service {
         Self { queued: Mutex::default(), in_flight: Semaphore::new(MAX_IN_FLIGHT), rate }
     }
 
-    /// `None` if the queue is full, or the same push waits there already.
+    /// Takes a place in the queue. Returns `None` if the queue is full, or already has the same push.
     fn enqueue(&self, key: QueueKey, dropped: &Counter) -> Option<Queued<'_>> {
         let mut queued = lock(&self.queued);
         if queued.len() >= MAX_QUEUED {
@@ -102,11 +104,12 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Push {
-    /// Tries until the service has taken the push or refused it. An endpoint is a secret, so only its host is logged.
+    /// Retries a push until the service accepts or refuses it, or the attempts run out. An endpoint URL is a secret, so
+    /// only its host is logged.
     pub(crate) async fn deliver(&self, delivery: Delivery) -> Result<(), RecordError> {
         let (person, created_us) = (delivery.person, delivery.subscription.created_us);
         let (target, mut retry_after_s) = (&delivery.subscription.target, 0);
-        // The list may have been longer when the browser subscribed.
+        // The host may have been removed from the allow-list since the browser subscribed.
         let Some(at) = service_of(&target.endpoint, &self.sender.hosts) else {
             self.counters.failed.inc();
             return Ok(());
@@ -157,7 +160,7 @@ impl Push {
             .header(header::CONTENT_TYPE, "application/octet-stream")
             .header(header::CONTENT_ENCODING, "aes128gcm")
             .header("ttl", TTL_S)
-            // Phones that save power hold back what is less urgent.
+            // Phones in power-saving mode delay pushes with a lower urgency.
             .header("urgency", "high");
         if authority != THROTTLES_TOPICS {
             request = request.header("topic", "unread");
@@ -166,7 +169,7 @@ impl Push {
         self.https.send(authority, request).await
     }
 
-    /// The header holds seconds or a date.
+    /// Parses `Retry-After`, which holds either seconds or a date.
     fn retry_after_s(&self, head: &response::Parts) -> Option<u64> {
         let text = head.headers.get(header::RETRY_AFTER)?.to_str().ok()?;
         match DateTime::parse_from_rfc2822(text) {

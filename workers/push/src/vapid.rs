@@ -1,4 +1,5 @@
-//! RFC 8292: the signature by which push services know that a push is from whom the browser subscribed to.
+//! VAPID (RFC 8292): the signature that proves to a push service that a push comes from the server to which the browser
+//! subscribed.
 
 use std::collections::HashMap;
 use std::path::Path;
@@ -14,15 +15,16 @@ use serde_json::json;
 
 use crate::config::ConfigError;
 
-/// How long a token is used, seconds, so that services can cache its check. It is valid twice as long; the RFC allows a day.
+/// How long a token is reused, so that services can cache its verification. A token is valid for twice as long; the RFC
+/// allows up to a day.
 const REUSE_S: i64 = 6 * 3_600;
-/// Tokens that are kept: a wildcard allows any number of origins.
+/// The maximum number of cached tokens. A wildcard host allows any number of origins.
 const MAX_TOKENS: usize = 1_000;
 
 pub(crate) struct Vapid {
     key: EcdsaKeyPair,
     contact: String,
-    /// By authority: when it was signed, and the header.
+    /// The signing time and the header, by URL authority.
     tokens: Mutex<HashMap<String, (i64, String)>>,
 }
 
@@ -38,7 +40,7 @@ impl Vapid {
         self.key.public_key().as_ref()
     }
 
-    /// The `Authorization` header for a push service.
+    /// Returns the `Authorization` header for a push service.
     pub(crate) fn authorization(&self, authority: &str, now_s: i64) -> Result<String, Unspecified> {
         let mut tokens = self.tokens.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((_, header)) = tokens.get(authority).filter(|(at_s, _)| (0..REUSE_S).contains(&(now_s - at_s))) {

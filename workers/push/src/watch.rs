@@ -1,4 +1,5 @@
-//! Asks each shard whom its new entries notify, a few seconds behind its end, and whose reminders come due.
+//! Polls each shard for the users whom its new entries notify, a few seconds behind the newest entry, and for reminders
+//! that become due.
 
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::convert::Infallible;
@@ -15,22 +16,24 @@ use tokio::time::{Instant, sleep};
 use crate::schedule::PushKind;
 use crate::{Push, retry};
 
-/// How often a shard is asked.
+/// How often each shard is polled.
 pub(crate) const POLL: Duration = Duration::from_secs(1);
-/// Polls for which a message waits: whoever has it before their eyes has read it by then.
+/// The number of polls for which a message is delayed, so that users who have the room open read it and get no push.
 const GRACE_POLLS: usize = 3;
-/// How often new shards are looked for.
+/// How often the list of shards is refreshed.
 const SHARDS_POLL: Duration = Duration::from_secs(30);
-/// How far a worker that starts looks back, so that a restart loses nothing: entries of each shard, and microseconds.
+/// How far back a starting worker reads, so that a restart loses no push. It is limited both in entries per shard and
+/// in time.
 const CATCH_UP_ENTRIES: u64 = 10_000;
 const CATCH_UP_US: i64 = 5 * 60 * 1_000_000;
-/// How long before its time a reminder is listed, microseconds. Once it is due, its e-mail may take it away.
+/// How long before its due time a reminder is listed. Once it is due, the digest worker may send and remove it.
 const REMINDER_EARLY_US: i64 = 3 * 1_000_000;
-/// And how long after: reminders to confirm are written when their time has passed.
+/// How long after its due time a reminder is still listed. Reminders for read confirmations are stored only after their
+/// time has passed.
 const REMINDER_LATE_US: i64 = 60 * 1_000_000;
 
 impl Push {
-    /// Publishes the key, and waits for the first subscriber: until then the worker costs the shards nothing.
+    /// Publishes the VAPID key, and waits for the first subscriber. Until then, the worker puts no load on the shards.
     pub(crate) async fn publish(&self) -> Result<(), RecordError> {
         while !retry(|| self.record.change_push(PushAction::SetSender { sender: self.sender.clone() })).await? {
             sleep(POLL).await;
@@ -60,7 +63,8 @@ impl Push {
         let since_us = self.clock.now_us() - CATCH_UP_US;
         let from = self.ask(shard, &ListNotifiedRequest::default()).await?.entries.saturating_sub(CATCH_UP_ENTRIES);
         let mut request = ListNotifiedRequest { from, since_us, reminders_from_us: since_us, ..Default::default() };
-        // The record's sizes at the last polls, and the listed reminders with whether they were pushed.
+        // `sizes` holds the audit log's size at the last polls. `reminders` maps each listed reminder to whether it was
+        // pushed.
         let (mut sizes, mut reminders) = (VecDeque::new(), BTreeMap::new());
         loop {
             let now_us = self.clock.now_us();
@@ -75,14 +79,14 @@ impl Push {
             request.reminders_from_us = now_us - REMINDER_LATE_US;
             reminders.retain(|(remind_us, person, imposed), is_pushed| {
                 if *remind_us <= now_us && !std::mem::replace(is_pushed, true) {
-                    // What others have timed keeps quiet hours, as their messages do.
+                    // A reminder that another user scheduled respects quiet hours, like that user's messages.
                     self.wake(person, if *imposed { PushKind::Messages } else { PushKind::Reminder });
                 }
                 *remind_us >= request.reminders_from_us
             });
 
             let has_more = request.from < answer.next && answer.next < request.to;
-            // A record is shorter after a rescue.
+            // The audit log can be shorter after a forced failover.
             request.from = answer.next.min(answer.entries);
             if !has_more {
                 sizes.push_back(answer.entries);
