@@ -73,7 +73,7 @@ sam.add_ldif(
 sam.add_ldif(group("Staff", "CN=Domain Users,CN=Users") + group("Operators", "CN=Boston,OU=People"))
 number = sam.search(f"CN=Sales,{PLACE}", attrs=["primaryGroupToken"])[0]["primaryGroupToken"][0].decode()
 sam.modify_ldif(f"dn: CN=p5,{PLACE}\nchangetype: modify\nreplace: primaryGroupID\nprimaryGroupID: {number}\n")
-# A lockout threshold in the range that the CIS benchmarks for Windows recommend.
+# The CIS benchmarks for Windows set a lockout threshold this low, or lower.
 sam.modify_ldif(f"dn: {BASE}\nchangetype: modify\nreplace: lockoutThreshold\nlockoutThreshold: 7\n")
 for name in ["p1", "p2", "p3", "p5", "p6", "bob", "reader", "gone"]:
     must_change = name == "p3"

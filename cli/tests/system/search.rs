@@ -81,7 +81,7 @@ async fn search_finds_current_text_of_readable_messages_only() {
     assert!(now(&mut eve, &word).await.is_empty());
     let nowhere = search(&mut eve, &format!("in:\"room {word}\" x")).await.unwrap_err();
     assert!(status::has_reason(&nowhere, Refusal::RoomUnknown.reason()), "{nowhere:?}");
-    for bad in ["", "on:lunch", "from:nobody-is-called-so x"] {
+    for bad in ["", "on:lunch", "from:no-such-user-name x"] {
         assert!(!search(&mut eve, bad).await.unwrap_err().message.is_empty(), "{bad}");
     }
 
