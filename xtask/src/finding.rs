@@ -1,25 +1,25 @@
-//! What a check has to say.
+//! The result type of the checks.
 
 use std::fmt;
 
-/// One thing that is untidy.
+/// One violation of a convention.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Finding {
     /// The file, relative to the root of the tree.
     pub path: String,
-    /// The line, from 1; 0 when it is about the whole file.
+    /// The line number from 1, or 0 if the finding concerns the whole file.
     pub line: usize,
-    /// What is wrong, and what to do.
+    /// The problem and how to fix it.
     pub what: String,
 }
 
 impl Finding {
-    /// About a whole file.
+    /// Creates a finding about a whole file.
     pub fn file(path: &str, what: impl Into<String>) -> Finding {
         Finding::at(path, 0, what)
     }
 
-    /// About a line, counted from 1.
+    /// Creates a finding about a line, counted from 1.
     pub fn at(path: &str, line: usize, what: impl Into<String>) -> Finding {
         Finding { path: path.to_owned(), line, what: what.into() }
     }

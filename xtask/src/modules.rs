@@ -18,7 +18,7 @@ pub struct Modules<'a>(pub BTreeMap<ModulePath<'a>, Module<'a>>);
 
 /// One source file.
 pub struct Module<'a> {
-    /// Relative to the root of the tree.
+    /// The file's path, relative to the root of the tree.
     pub file: &'a str,
     /// The file's code, without its inline tests.
     pub tokens: Vec<Token<'a>>,

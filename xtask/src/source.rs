@@ -12,7 +12,7 @@ pub fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
 /// A name, `::`, or one other character of code.
 #[derive(Debug, Clone, Copy)]
 pub struct Token<'a> {
-    /// From 1.
+    /// The line number, from 1.
     pub line: usize,
     /// The source text.
     pub text: &'a str,
@@ -76,7 +76,7 @@ fn skipped_length(text: &str) -> Option<usize> {
     Some(end + 2)
 }
 
-/// Whether `word` occurs in `line` with no identifier character on either side.
+/// Returns whether `word` occurs in `line` with no identifier character on either side.
 pub fn has_word(line: &str, word: &str) -> bool {
     let is_part = |c: char| c.is_alphanumeric() || c == '_';
     line.match_indices(word).any(|(at, _)| {
@@ -86,7 +86,7 @@ pub fn has_word(line: &str, word: &str) -> bool {
     })
 }
 
-/// The modules that a file declares for its tests only: `#[cfg(test)]`, then `mod name;`.
+/// Returns the test-only modules that a file declares, as `#[cfg(test)]` followed by `mod name;`.
 fn test_modules(text: &str) -> impl Iterator<Item = &str> {
     let pairs = text.lines().zip(text.lines().skip(1));
     let tests = pairs.filter(|(attribute, _)| attribute.trim() == "#[cfg(test)]");
@@ -106,7 +106,7 @@ pub fn test_files(tree: &Tree) -> Vec<String> {
     files.collect()
 }
 
-/// A file without its inline test module, which comes last by convention.
+/// Returns a file's text without its inline test module, which comes last by convention.
 pub fn without_tests(text: &str) -> &str {
     let start = text.find("#[cfg(test)]\nmod tests {");
     start.map_or(text, |start| &text[..start])
@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_have_ends() {
+    fn has_word_matches_only_whole_identifiers() {
         assert!(has_word("use rand::Rng;", "rand"));
         assert!(!has_word("let operand = 1;", "rand"));
         assert!(!has_word("random()", "rand"));
@@ -131,13 +131,13 @@ mod tests {
     }
 
     #[test]
-    fn comments_are_no_code() {
+    fn code_lines_strip_comments() {
         let lines: Vec<_> = code_lines("a // b\n// c").collect();
         assert_eq!(lines, [(1, "a "), (2, "")]);
     }
 
     #[test]
-    fn tells_tests_from_the_product() {
+    fn test_modules_are_separated_from_product_code() {
         let text = "#[cfg(test)]\nmod far;\nmod near;\n#[cfg(test)]\nmod tests {\n}";
         assert_eq!(test_modules(text).collect::<Vec<_>>(), ["far"]);
         assert_eq!(without_tests(text), "#[cfg(test)]\nmod far;\nmod near;\n");

@@ -1,4 +1,4 @@
-//! The tree as the checks see it: text files by path.
+//! An in-memory snapshot of the source tree's text files.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -8,20 +8,19 @@ use std::{
 
 use anyhow::Context;
 
-/// Folders that hold nothing of the project's own.
+/// Folders that contain no project sources.
 const SKIPPED: [&str; 4] = [".git", "target", "data", "node_modules"];
 
-/// Text files by their path relative to the root, with `/` between parts.
+/// Text files, keyed by their `/`-separated path relative to the root.
 #[derive(Debug, Default, Clone)]
 pub struct Tree {
-    /// Path to text.
     pub files: BTreeMap<String, String>,
-    /// Files that are no UTF-8, such as pictures.
+    /// The paths of files that are not UTF-8, such as images.
     pub others: BTreeSet<String>,
 }
 
 impl Tree {
-    /// Where this workspace is.
+    /// Returns the workspace's root folder.
     pub fn root() -> PathBuf {
         let here = Path::new(env!("CARGO_MANIFEST_DIR"));
         here.parent().expect("xtask is a folder of the workspace").to_owned()
@@ -34,18 +33,18 @@ impl Tree {
         Ok(tree)
     }
 
-    /// A tree made by hand, for the checks' own tests.
+    /// Builds a tree from paths and contents, for the checks' own tests.
     pub fn of(files: &[(&str, &str)]) -> Tree {
         let pairs = files.iter().map(|(path, text)| ((*path).to_owned(), (*text).to_owned()));
         Tree { files: pairs.collect(), ..Tree::default() }
     }
 
-    /// The text of a file, if it is there.
+    /// Returns a file's text, if the file exists.
     pub fn get(&self, path: &str) -> Option<&str> {
         self.files.get(path).map(String::as_str)
     }
 
-    /// All files with this extension, by path.
+    /// Returns all files with this extension, sorted by path.
     pub fn with_extension(&self, extension: &str) -> impl Iterator<Item = (&str, &str)> {
         let suffix = format!(".{extension}");
         let files = self.files.iter().filter(move |(path, _)| path.ends_with(&suffix));

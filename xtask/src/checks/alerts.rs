@@ -1,14 +1,15 @@
-//! Alerts speak of metrics that exist, and each has its page in the runbook.
+//! Checks that alerts use only existing metrics, and that each alert has a runbook page.
 
 use crate::{finding::Finding, source::code_lines, tree::Tree};
 
 const RULES: &str = "deploy/k8s/base/shared/alerts.yaml";
 
-/// Each process's prefix, and where its metrics are registered. Counters get `_total` in the exposition.
+/// Each process's metric prefix, and the path where its metrics are registered. Counters are exposed with a `_total`
+/// suffix.
 const PREFIXES: [(&str, &str); 2] =
     [("hansard_node_", "node/src/metrics"), ("hansard_router_", "router/base/src/metrics")];
 
-/// Where an alert's page is.
+/// The folder of the runbook pages.
 const PAGES: &str = "docs/runbook";
 
 /// Checks every `hansard_…` metric in the rules, and every alert.
@@ -35,7 +36,7 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     findings
 }
 
-/// Whether the place names the metric, with its process before it or without, and with its unit or without.
+/// Returns whether a file under `place` registers the metric, with or without its process prefix and unit suffix.
 fn is_registered(tree: &Tree, place: &str, name: &str) -> bool {
     let names = [name, name.trim_end_matches("_seconds")];
     let quoted = names.map(|name| ["", "node_", "router_"].map(|process| format!("\"{process}{name}\""))).concat();
@@ -48,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_metrics_that_are_gone() {
+    fn unregistered_metric_is_reported() {
         let rules = "expr: sum(hansard_node_links) == 0\nexpr: rate(hansard_router_lost_total[5m]) > process_start_time_seconds";
         let tree = Tree::of(&[
             (RULES, rules),
@@ -60,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn finds_alerts_without_a_page_or_a_link_to_it() {
+    fn alert_without_runbook_page_or_link_is_reported() {
         let rules = "- alert: Good\nrunbook_url: https://x/runbook/Good.md\n- alert: Lost\n- alert: Unlinked\n";
         let tree = Tree::of(&[(RULES, rules), ("docs/runbook/Good.md", ""), ("docs/runbook/Unlinked.md", "")]);
         let lines: Vec<_> = check(&tree).iter().map(|finding| finding.line).collect();

@@ -1,10 +1,12 @@
-//! A crate depends only on crates of lower floors, and on no third party that belongs to another crate.
+//! Checks that a crate depends only on crates in lower layers, and on no third-party crate that is reserved for
+//! another.
 
 use toml::Table;
 
 use crate::{finding::Finding, tree::Tree};
 
-/// Each crate by the last part of its folder, and which of our crates it may depend on. Crates below `tests/` may use all but `cli` and `xtask`.
+/// Each crate, by the last component of its folder, with the workspace crates that it may depend on. Crates under
+/// `tests/` use [`TESTS`] instead.
 const FLOORS: [(&str, &[&str]); 30] = [
     ("allocator", &[]),
     ("domain", &[]),
@@ -85,21 +87,22 @@ const TESTS: &[&str] = &[
     "tokens",
 ];
 
-/// What the tests of every crate may depend on.
+/// The crates that any crate may use as a dev-dependency.
 const EVERY_TEST: &[&str] = &["patience"];
 
-/// Third parties that only some crates may depend on (by the start of the name), and why.
+/// Third-party crates (by name prefix) that only the listed crates may depend on, with the reason.
 const RESERVED: [(&str, &[&str], &str); 3] = [
     ("rocksdb", &["storage"], "only storage may use rocksdb, so that the engine can be replaced"),
     ("openraft", &["node"], "node is the sole user of openraft, whose API changes often"),
     ("anyhow", &["cli", "loadtest", "xtask"], "libraries have typed errors (thiserror)"),
 ];
 
-/// All that the pure crates may depend on; ours are checked by `FLOORS`.
+/// The only third-party dependencies allowed in the pure crates. Workspace dependencies are checked by `FLOORS`.
 const PURE: [(&str, &[&str]); 2] =
     [("domain", &["bytes", "hmac", "sha2", "thiserror"]), ("policy", &["serde", "thiserror", "toml"])];
 
-/// Checks every crate's manifest. Tests may use more third parties, but no higher floor either.
+/// Checks every crate's manifest. Dev-dependencies may include more third-party crates, but must also respect the
+/// layers.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let manifests = tree.files.iter().filter_map(|(path, text)| {
         let folder = path.strip_suffix("/Cargo.toml")?;
@@ -164,13 +167,13 @@ mod tests {
     }
 
     #[test]
-    fn refuses_a_higher_floor_in_tests_too() {
+    fn dev_dependency_on_higher_layer_is_reported() {
         let found = found("router", "[dev-dependencies]\nhansard-node.workspace = true");
         assert_eq!(found, ["router must not depend on node: it is not in a lower layer"]);
     }
 
     #[test]
-    fn refuses_what_belongs_to_another_crate() {
+    fn reserved_third_party_dependency_is_reported() {
         assert!(found("node", "[dependencies]\nrocksdb = \"1\"")[0].starts_with("node must not depend on rocksdb"));
         assert!(found("storage", "[dependencies]\nopenraft = \"1\"")[0].contains("sole user"));
         assert!(found("client", "[dependencies]\nanyhow = \"1\"")[0].contains("typed errors"));
@@ -178,19 +181,19 @@ mod tests {
     }
 
     #[test]
-    fn keeps_the_pure_crates_pure() {
+    fn unlisted_dependency_of_pure_crate_is_reported() {
         assert_eq!(found("domain", "[dependencies]\nserde = \"1\""), ["domain is pure and must not depend on serde"]);
         assert_eq!(found("domain", "[dependencies]\nbytes = \"1\"\n[dev-dependencies]\nproptest = \"1\""), [""; 0]);
     }
 
     #[test]
-    fn test_crates_see_the_product_but_no_engine() {
+    fn test_crates_may_use_node_but_not_openraft() {
         assert_eq!(found("tests/sim", "[dependencies]\nhansard-node = \"1\"\nanyhow = \"1\""), [""; 0]);
         assert!(found("tests/sim", "[dependencies]\nopenraft = \"1\"")[0].contains("sole user"));
     }
 
     #[test]
-    fn every_crate_has_a_floor() {
+    fn crate_without_a_layer_is_reported() {
         assert!(found("attic", "[package]\nname = \"attic\"")[0].contains("no layer"));
     }
 }

@@ -1,4 +1,5 @@
-//! What manifests can't forbid: the pure crates touch no clock, file, socket, thread or environment.
+//! Checks import rules that manifests cannot express, such as that pure crates use no clock, file, socket, thread or
+//! environment.
 
 use crate::{
     finding::Finding,
@@ -6,10 +7,10 @@ use crate::{
     tree::Tree,
 };
 
-/// The crates that keep state, which no part of a router may name.
+/// The stateful crates, which router code must not mention.
 const STATEFUL: &[&str] = &["rocksdb", "openraft", "hansard_node", "hansard_storage"];
 
-/// Paths that the crate's sources must not name, and why.
+/// For each source folder: the paths that it must not mention, and the reason.
 const FORBIDDEN: [(&str, &[&str], &str); 8] = [
     (
         "domain/src/",
@@ -44,7 +45,7 @@ const FORBIDDEN: [(&str, &[&str], &str); 8] = [
     ("storage/src/", &["openraft", "tonic", "hansard_proto"], "storage handles only tables of bytes"),
 ];
 
-/// Checks the sources of the crates above, tests left out.
+/// Checks the folders in `FORBIDDEN`, excluding test code.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let mut findings = vec![];
     let tests = test_files(tree);
@@ -68,20 +69,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_a_clock_in_domain() {
+    fn clock_import_in_domain_is_reported() {
         let tree = Tree::of(&[("domain/src/a.rs", "// std::time is fine here\nuse std::time::SystemTime;\n")]);
         let lines: Vec<_> = check(&tree).iter().map(|finding| finding.line).collect();
         assert_eq!(lines, [2, 2]);
     }
 
     #[test]
-    fn leaves_other_crates_alone() {
+    fn unlisted_crates_are_not_checked() {
         let tree = Tree::of(&[("runtime/src/clock.rs", "use std::time::SystemTime;")]);
         assert_eq!(check(&tree), []);
     }
 
     #[test]
-    fn leaves_tests_alone() {
+    fn test_code_is_not_checked() {
         let tree = Tree::of(&[
             ("domain/src/lib.rs", "#[cfg(test)]\nmod far;\nmod near;"),
             ("domain/src/far/golden.rs", "use std::fs;"),

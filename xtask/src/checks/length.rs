@@ -1,14 +1,14 @@
-//! Files stay small enough to read in one sitting.
+//! Checks that source files stay small enough to read in one sitting.
 
 use crate::{finding::Finding, tree::Tree};
 
-/// More than this is a file with two ideas.
+/// A longer file usually covers more than one topic.
 const MAX_LINES: usize = 500;
 
-/// Extensions of what people write and read as code.
+/// The extensions of the source files to check.
 const CODE: [&str; 7] = ["rs", "sh", "py", "js", "ts", "tsx", "css"];
 
-/// Checks all code but what is generated.
+/// Checks all source files except generated ones.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let files = CODE.iter().flat_map(|extension| tree.with_extension(extension));
     let own = files.filter(|(path, _)| !["/src/gen/", "/golden/", "web/dist/"].iter().any(|made| path.contains(made)));
@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_long_files_but_not_generated_ones() {
+    fn long_file_is_reported_unless_generated() {
         let long = "x\n".repeat(MAX_LINES + 1);
         let fits = "x\n".repeat(MAX_LINES);
         let tree = Tree::of(&[("a/src/long.rs", &long), ("a/src/fits.rs", &fits), ("a/src/gen/x.rs", &long)]);

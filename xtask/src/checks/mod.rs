@@ -1,4 +1,4 @@
-//! The checks. Each has a test beneath it that shows it can fail.
+//! The checks. Each has tests that show that it can fail.
 
 pub mod alerts;
 pub mod crate_layers;
@@ -17,7 +17,7 @@ pub mod unfinished;
 
 use crate::{finding::Finding, tree::Tree};
 
-/// Everything that is untidy, by check.
+/// Runs all checks, and returns their findings grouped by check.
 pub fn all(tree: &Tree) -> Vec<Finding> {
     let checks = [
         alerts::check,

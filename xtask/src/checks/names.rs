@@ -1,4 +1,4 @@
-//! Types and modules are not given names that say nothing until one has read their code.
+//! Checks that types and modules do not have vague names.
 
 use crate::{
     finding::Finding,
@@ -6,7 +6,8 @@ use crate::{
     tree::Tree,
 };
 
-/// Banned as the whole name of a type or a module, each group with what to say instead. As part of a name they are fine: `PermitCache`, `HeldText`.
+/// Words that are banned as the whole name of a type or module, each group with advice. They are allowed as part of a
+/// name, such as `HeldText`.
 const BANNED: [(&[&str], &str); 4] = [
     (
         &[
@@ -26,7 +27,8 @@ const BANNED: [(&[&str], &str); 4] = [
     (&["alone", "besides", "telling", "watchful"], "name its job, such as `peer_probe`"),
 ];
 
-/// The SDK and generated code are released as they are; tests are read where they stand.
+/// The SDK and generated code are exempt because their names are published. Tests are exempt because their names are
+/// only read in context.
 fn is_exempt(path: &str) -> bool {
     path.starts_with("client/") || path.starts_with("tests/") || path.contains("/tests/") || path.contains("/src/gen/")
 }
@@ -56,13 +58,13 @@ mod tests {
     }
 
     #[test]
-    fn refuses_whole_names_of_types_and_modules() {
+    fn banned_word_is_reported_only_as_a_whole_name() {
         let text = "mod known;\npub struct KnownKeys;\n// enum Known\npub(crate) enum Answer {}\nlet known = 1;";
         assert_eq!(lines("node/src/lib.rs", text), [1, 4]);
     }
 
     #[test]
-    fn leaves_the_sdk_alone() {
+    fn sdk_is_exempt() {
         assert_eq!(lines("client/src/lib.rs", "pub struct Answer;"), [0; 0]);
     }
 }

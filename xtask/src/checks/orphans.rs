@@ -1,4 +1,4 @@
-//! Every `.rs` file is reached by a `mod`, else nobody compiles it.
+//! Checks that every `.rs` file is reachable through a `mod` declaration, because it is otherwise never compiled.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
         .collect()
 }
 
-/// Whether cargo compiles the file by itself, by its place or because the manifest names it.
+/// Returns whether the file is a crate root, either by its location or because a manifest names it.
 fn is_root(tree: &Tree, path: &str) -> bool {
     let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
     let above = folder.rsplit_once('/').map_or("", |(above, _)| above);
@@ -71,7 +71,7 @@ fn reach(tree: &Tree, path: &str, root: bool, reached: &mut BTreeSet<String>) {
     }
 }
 
-/// The module that a line such as `pub(crate) mod name;` declares.
+/// Returns the module that a line such as `pub(crate) mod name;` declares.
 fn declared(line: &str) -> Option<&str> {
     let head = line.strip_suffix(';')?;
     let (before, name) = head.rsplit_once("mod ")?;
@@ -85,7 +85,7 @@ fn quoted<'a>(line: &'a str, start: &str) -> Option<&'a str> {
     rest.split('"').next()
 }
 
-/// Joins paths, `..` resolved.
+/// Joins two paths, resolving `..`.
 fn join(folder: &str, file: &str) -> String {
     let mut parts: Vec<&str> = folder.split('/').collect();
     for part in file.split('/') {
@@ -109,13 +109,13 @@ mod tests {
     }
 
     #[test]
-    fn finds_a_file_that_nothing_declares() {
+    fn undeclared_file_is_reported() {
         let files = [("a/src/lib.rs", "mod used;\n// mod lost;"), ("a/src/used.rs", ""), ("a/src/lost.rs", "")];
         assert_eq!(orphans(&files), ["a/src/lost.rs"]);
     }
 
     #[test]
-    fn follows_modules_down() {
+    fn nested_modules_are_reachable() {
         let files = [
             ("a/src/main.rs", "pub mod one;\npub(crate) mod two;"),
             ("a/src/one.rs", "#[cfg(test)]\nmod deep;"),
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn knows_what_tests_share() {
+    fn shared_test_modules_are_reachable() {
         let files = [
             ("a/tests/it.rs", "mod common;\n#[path = \"common/extra.rs\"]\nmod other;"),
             ("a/tests/common/mod.rs", ""),

@@ -1,4 +1,4 @@
-//! Every promise has a test, and tests name only promises that exist.
+//! Checks that every promise has a test, and that tests name only existing promises.
 //!
 //! `docs/contribute/promises.md` has one list item per promise, starting with its id in backticks. A test names its
 //! promise in a plain comment: `Promise ID: SENTENCE`, or `Promise ID.` if the test's name is enough.
@@ -12,11 +12,11 @@ use crate::{finding::Finding, tree::Tree};
 
 const PAGE: &str = "docs/contribute/promises.md";
 
-/// The kinds of files that hold tests, by extension, and what begins a plain comment in each.
+/// The extensions of the files that can hold tests, each with its comment marker.
 const COMMENT_MARKS: [(&str, &str); 6] =
     [("rs", "// "), ("ts", "// "), ("tsx", "// "), ("py", "# "), ("sh", "# "), ("toml", "# ")];
 
-/// An item of the page, with the tests that name it.
+/// A promise from the page, with the tests that name it.
 #[derive(Debug)]
 pub struct Promise<'a> {
     id: &'a str,
@@ -31,7 +31,7 @@ struct Tag<'a> {
     id: &'a str,
     path: &'a str,
     line: usize,
-    /// The comment's sentence, or else the test's name. Empty for a whole file without a sentence.
+    /// The comment's sentence, or else the test's name. Empty if the tag covers a whole file and has no sentence.
     text: String,
 }
 
@@ -45,7 +45,7 @@ impl fmt::Display for Promise<'_> {
     }
 }
 
-/// Finds promises without a test, ids that the page has twice, and comments that name no promise of the page.
+/// Reports promises without a test, duplicate ids, and comments that name an unknown promise.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let (promises, unknown) = collect(tree);
     let mut findings = vec![];
@@ -63,12 +63,12 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
     findings
 }
 
-/// The promises in the order of the page, each with its tests in the order of their paths.
+/// Returns the promises in page order, each with its tests sorted by path.
 pub fn list(tree: &Tree) -> Vec<Promise<'_>> {
     collect(tree).0
 }
 
-/// Reads each file once. Returns the promises with their tests, and the comments that belong to none.
+/// Returns the promises with their tests, and the tags that match no promise.
 fn collect(tree: &Tree) -> (Vec<Promise<'_>>, Vec<Tag<'_>>) {
     let mut tags_by_id: BTreeMap<&str, Vec<Tag<'_>>> = BTreeMap::new();
     for tag in tree.files.iter().flat_map(|(path, text)| tags(path, text)) {
@@ -81,7 +81,7 @@ fn collect(tree: &Tree) -> (Vec<Promise<'_>>, Vec<Tag<'_>>) {
     (promises, tags_by_id.into_values().flatten().collect())
 }
 
-/// The items of the page, without their tests. An item continues over the indented lines below it.
+/// Parses the page's list items, without their tests. An item includes the indented lines below it.
 fn promises(page: &str) -> Vec<Promise<'_>> {
     let mut promises = vec![];
     let mut lines = page.lines().zip(1..).peekable();
@@ -96,12 +96,12 @@ fn promises(page: &str) -> Vec<Promise<'_>> {
     promises
 }
 
-/// The comments of a file that name a promise. A sentence continues until the comment ends or the next tag begins.
+/// Returns a file's comments that name a promise. A sentence continues until the comment ends or the next tag begins.
 fn tags<'a>(path: &'a str, text: &'a str) -> Vec<Tag<'a>> {
     let extension = path.rsplit('.').next().unwrap_or_default();
     let Some(&(_, mark)) = COMMENT_MARKS.iter().find(|(kind, _)| *kind == extension) else { return vec![] };
     let mut tags = vec![];
-    // The tags that wait for the line of code below them.
+    // The tags whose following line of code has not been reached yet.
     let mut pending: Vec<Tag<'a>> = vec![];
     let mut in_sentence = false;
     for (source, line) in text.lines().map(str::trim).zip(1..) {
@@ -126,14 +126,14 @@ fn tags<'a>(path: &'a str, text: &'a str) -> Vec<Tag<'a>> {
     tags
 }
 
-/// The id and the sentence of a comment, unless it is prose that happens to begin with the same word.
+/// Splits a comment into its promise id and sentence. Returns `None` for prose that merely starts with the same word.
 fn split_tag(comment: &str) -> Option<(&str, &str)> {
     let rest = comment.strip_prefix("Promise ")?;
     let (id, sentence) = rest.split_once(':').unwrap_or((rest.trim_end_matches('.'), ""));
     (!id.contains(' ')).then_some((id, sentence.trim()))
 }
 
-/// The name in the first line of a function, or in an entry of a macro that defines tests.
+/// Extracts a test's name from a function signature, or from an entry of a macro that defines tests.
 fn test_name(code: &str) -> Option<&str> {
     match code.split_once("fn ") {
         Some((_, signature)) => signature.split(['(', '<']).next(),
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn accepts_both_forms_in_code_and_in_scripts() {
+    fn both_tag_forms_are_accepted_in_code_and_scripts() {
         for (path, mark) in [("a.rs", "    //"), ("a.ts", "//"), ("a.sh", "#"), ("a.py", "#"), ("a.toml", "#")] {
             let text = format!("{mark} Promise durable: It is kept.\n{mark} Promise ordered.");
             assert_eq!(findings(TWO_PROMISES, path, &text), [""; 0], "{path}");
@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn prose_strings_and_documents_name_no_promise() {
+    fn prose_strings_and_markdown_are_not_tags() {
         let text = "// Promise nothing here: it may fail.\n/// Promise a.\nlet text = \"// Promise b.\";";
         assert_eq!(findings("", "a.rs", text), [""; 0]);
         assert_eq!(findings("", "a.md", "// Promise a.\n# Promise b."), [""; 0]);

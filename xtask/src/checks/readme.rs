@@ -1,11 +1,10 @@
-//! The README's first screen shows the two commands.
+//! Checks that the README's first screen shows `make up` and `make test`.
 
 use crate::{finding::Finding, tree::Tree};
 
 /// The number of lines that a reader sees without scrolling.
 const SCREEN: usize = 50;
 
-/// Checks the README.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let Some(text) = tree.get("README.md") else {
         return vec![Finding::file("README.md", "is missing")];

@@ -1,20 +1,20 @@
-//! What is compiled for tests alone stays out of what ships: bugs that are planted on purpose, and fail points.
+//! Checks that test-only features, namely deliberately seeded bugs and fail points, stay out of release builds.
 
 use crate::{finding::Finding, tree::Tree};
 
-/// How manifests name the features of tests.
+/// The strings by which manifests refer to these features.
 const NAMED: [&str; 4] = ["seeded-bugs", "\"failpoints\"", "fail/failpoints", "hansard-failpoint/failpoints"];
-/// Where they are, and who may ask for them: the only lines of manifests that may name them. Nothing has them by default.
+/// The only manifest lines that may mention these features. None of them enables a feature by default.
 const ALLOWED: [(&str, &str); 4] = [
     ("domain/Cargo.toml", "seeded-bugs = []"),
     ("tests/sim/Cargo.toml", "seeded-bugs = [\"hansard-domain/seeded-bugs\"]"),
     ("platform/failpoint/Cargo.toml", "failpoints = [\"fail/failpoints\"]"),
     ("cli/Cargo.toml", "failpoints = [\"hansard-failpoint/failpoints\"]"),
 ];
-/// What ships, and the words by which it refuses to be built with them.
+/// The binary's entry point, and the assertion with which it refuses to build with seeded bugs.
 const SHIPS: (&str, &str) = ("cli/src/main.rs", "assert!(!hansard_domain::bug::PLANTED");
 
-/// Checks every manifest, and the guard in what ships.
+/// Checks every manifest, and that the binary still contains its assertion.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let mut findings = vec![];
     for (path, text) in tree.files.iter().filter(|(path, _)| path.ends_with("Cargo.toml")) {
@@ -45,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_simulation_may_ask_and_nothing_asks_by_itself() {
+    fn only_the_simulation_may_enable_seeded_bugs() {
         let domain = "[features]\nseeded-bugs = []";
         let sim = "[features]\nseeded-bugs = [\"hansard-domain/seeded-bugs\"]";
         assert_eq!(found(&[("domain/Cargo.toml", domain), ("tests/sim/Cargo.toml", sim)]), 0);
@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_has_fail_points_by_default() {
+    fn fail_points_cannot_be_enabled_by_default() {
         let cli = "[features]\nfailpoints = [\"hansard-failpoint/failpoints\"]";
         assert_eq!(found(&[("cli/Cargo.toml", cli)]), 0);
         assert_eq!(found(&[("cli/Cargo.toml", "[features]\ndefault = [\"failpoints\"]")]), 1);
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn what_ships_refuses_them() {
+    fn missing_release_guard_is_reported() {
         assert_eq!(found(&[("cli/src/main.rs", "const _: () = assert!(!hansard_domain::bug::PLANTED);")]), 0);
         assert_eq!(found(&[("cli/src/main.rs", "fn main() {}")]), 1);
     }

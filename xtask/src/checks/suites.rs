@@ -1,9 +1,9 @@
-//! Every way to test is in `tests/suites.toml`, and so in CI or in `make nightly`.
+//! Checks that every test target is listed in `tests/suites.toml`, and so runs in CI or in `make nightly`.
 
 use crate::{finding::Finding, tree::Tree};
 
 const PATH: &str = "tests/suites.toml";
-/// What the Makefile makes beside tests.
+/// The Makefile targets that need no suite of their own.
 const NO_TESTS: [&str; 17] = [
     "help",
     "deps",
@@ -24,10 +24,10 @@ const NO_TESTS: [&str; 17] = [
     "env",
 ];
 
-/// Scripts that build, for tests and for others.
+/// Build scripts, which both test targets and other targets call.
 const BUILDERS: [&str; 3] = ["scripts/env.sh", "scripts/deps.sh", "scripts/cargo.sh"];
 
-/// Checks the table against the Makefile, and against itself.
+/// Checks that each suite is scheduled, and that each test target of the Makefile has a suite.
 pub fn check(tree: &Tree) -> Vec<Finding> {
     let Some(text) = tree.get(PATH) else { return vec![] };
     let table: toml::Table = match text.parse() {
@@ -61,7 +61,7 @@ fn word<'suite>(suite: &'suite toml::Value, key: &str) -> Option<&'suite str> {
     suite.get(key).and_then(toml::Value::as_str)
 }
 
-/// The Makefile's targets that people are told of, with their recipes.
+/// Returns the Makefile targets that have help text, with their recipes.
 fn targets(makefile: &str) -> impl Iterator<Item = (&str, String)> {
     let lines: Vec<&str> = makefile.lines().collect();
     let starts: Vec<usize> =
@@ -88,13 +88,13 @@ mod tests {
     const SIM: &str = "[[suite]]\nname = 'sim'\nrun = 'make --no-print-directory sim'\nnightly = 'sim'\n";
 
     #[test]
-    fn what_the_makefile_tests_is_in_the_table() {
+    fn make_target_without_a_suite_is_reported() {
         assert_eq!(found(&format!("{LINT}{SIM}")), [""; 0]);
         assert_eq!(found(LINT), ["no suite runs `make sim`"]);
     }
 
     #[test]
-    fn each_suite_is_run_by_somebody() {
+    fn suite_without_stage_or_nightly_part_is_reported() {
         let nobody = SIM.replace("nightly = 'sim'", "");
         assert_eq!(found(&format!("{LINT}{nobody}")), ["sim: it has neither a stage nor a nightly part"]);
     }

@@ -1,8 +1,8 @@
-//! Nothing unfinished, and no test that is switched off.
+//! Checks that the code contains no markers of unfinished work and no ignored tests.
 
 use crate::{finding::Finding, tree::Tree};
 
-/// What must not be in code. Written in two halves, so that this file passes its own check.
+/// The forbidden markers, each with advice. They are written in two halves, so that this file passes its own check.
 const WORDS: [(&str, &str); 6] = [
     (concat!("to", "do!"), "finish it or leave it out"),
     (concat!("unimple", "mented!"), "finish it or leave it out"),
@@ -12,7 +12,7 @@ const WORDS: [(&str, &str); 6] = [
     (concat!("#[ign", "ore"), "an ignored test proves nothing: fix it or remove it"),
 ];
 
-/// Extensions of what is searched.
+/// The extensions of the files to check.
 const CODE: [&str; 6] = ["rs", "proto", "sh", "py", "toml", "yaml"];
 
 /// Checks all code, comments included.
@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn finds_each_word() {
+    fn each_marker_is_reported() {
         for (word, _) in WORDS {
             let text = format!("fn a() {{\n    {word}\n}}");
             let found = check(&Tree::of(&[("a/src/lib.rs", &text)]));
@@ -42,7 +42,7 @@ mod tests {
     }
 
     #[test]
-    fn leaves_clean_code_alone() {
+    fn clean_code_has_no_findings() {
         assert_eq!(check(&Tree::of(&[("a/src/lib.rs", "fn a() {}")])), []);
     }
 }
