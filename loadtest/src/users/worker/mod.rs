@@ -98,7 +98,7 @@ async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender,
                 Order::Exit => return Ok(()),
                 Order::Time(_) | Order::Job(_) => bail!("the controller sent a second job"),
             },
-            Some((carrier, news)) = news.recv() => crowd.on_news(carrier, news)?,
+            Some((carrier, update)) = news.recv() => crowd.on_news(carrier, update)?,
             Some(transfer) = crowd.transfers.join_next() => crowd.on_transfer(transfer?),
             () = sleep_until(clock.instant(wake)) => {}
         }
