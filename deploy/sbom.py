@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Prints what the program is made of as CycloneDX JSON: the crates that are linked into it, and the libraries of the web client.
+"""Prints the software bill of materials as CycloneDX JSON: the linked crates and the web client's libraries.
 
-deploy/sbom.py >hansard.cdx.json; it needs cargo, as the build does."""
+Usage: deploy/sbom.py >hansard.cdx.json. It needs cargo.
+"""
 
 from __future__ import annotations
 
@@ -17,27 +18,28 @@ PACKAGE = "hansard-cli"
 
 
 def component(kind: str, name: str, version: str, licence: str) -> dict[str, object]:
-    """One library; `kind` is where it comes from, as package URLs have it."""
+    """Describes one library. `kind` is its package URL type, such as `cargo` or `npm`."""
     if not licence:
-        sys.exit(f"sbom.py: {name} {version} says no licence")
+        sys.exit(f"sbom.py: {name} {version} declares no licence")
     purl = f"pkg:{kind}/{urllib.parse.quote(name)}@{urllib.parse.quote(version)}"
-    # Crates of before 2018 wrote a slash.
+    # Crates from before 2018 separate alternative licences with a slash.
     licences = [{"expression": re.sub(r"\s*/\s*", " OR ", licence)}]
     return {"type": "library", "bom-ref": purl, "name": name, "version": version, "purl": purl, "licenses": licences}
 
 
 def crates() -> tuple[str, list[dict[str, object]]]:
-    """The program's version, and each crate of a registry that it is linked with: none that only builds or tests need."""
+    """Returns the program's version and the registry crates linked into it. Build and test dependencies are left out.
+    """
     tree = ["cargo", "tree", "--locked", "-p", PACKAGE, "-e", "normal,no-proc-macro", "--prefix", "none", "--no-dedupe"]
     lines = subprocess.run([*tree, "-f", "{p}|{l}"], cwd=ROOT, check=True, capture_output=True, text=True).stdout.splitlines()
     found = {re.fullmatch(r"(\S+) v(\S+)( \(.*\))?\|(.*)", line).groups() for line in lines}
     (version,) = {version for name, version, _, _ in found if name == PACKAGE}
-    # What has a path is of this project.
+    # Crates with a path belong to this workspace.
     return version, [component("cargo", name, number, licence) for name, number, path, licence in sorted(found, key=str) if not path]
 
 
 def scripts() -> list[dict[str, object]]:
-    """What the built web client has of others, by the list that its build leaves."""
+    """Returns the third-party libraries in the built web client, as listed by its build."""
     known = json.loads((ROOT / "web/package-lock.json").read_text(encoding="utf-8"))["packages"]
     built = re.findall(r"^(\S+) (\S+)\n={9,}$", (ROOT / "web/dist/licences.txt").read_text(encoding="utf-8"), re.MULTILINE)
     return [component("npm", name, version, known[f"node_modules/{name}"]["license"]) for name, version in built]

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Writes what the Helm chart installs from the manifests of deploy/k8s, so that both install the same, and the schema of its values.
+"""Generates the Helm chart's files from the manifests in deploy/k8s, and the schema of the chart's values.
 
-    deploy/helm/render.py KUBECTL           writes them
-    deploy/helm/render.py KUBECTL --check   says whether they are as they would be written
+    deploy/helm/render.py KUBECTL           writes the files
+    deploy/helm/render.py KUBECTL --check   fails if the files are out of date
 
-The chart's own templates put in what `hansard/values.yaml` says; everything else stays as it is there.
+The chart's templates apply `hansard/values.yaml`. In all other respects, Helm and kustomize install the same
+objects.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ import yaml
 DEPLOY = pathlib.Path(__file__).resolve().parents[1]
 CHART = DEPLOY / "helm/hansard"
 K8S = DEPLOY / "k8s"
-# What a value switches on, and which files of deploy/k8s/components that is.
+# The optional parts of the chart, each with its files in deploy/k8s/components.
 PARTS = {
     "backup": ["backup/settings.yaml", "backup/backup.yaml"],
     "cert-manager": ["cert-manager/authority.yaml", "cert-manager/certificates.yaml"],
@@ -35,10 +36,11 @@ PARTS = {
     "search": ["search/search.yaml"],
     "sign-in": ["sign-in/network-policy.yaml"],
 }
-# Components that change each other's objects: without a scanner, with a clamd, with one of the company's.
+# The file attachment components, which patch each other's objects: without a scanner, with clamd, and with an ICAP
+# scanner.
 FILES = ["files", "antivirus", "icap"]
 MONITORING = ["pod-monitor.yaml", "rules.yaml", "dashboards/hansard.json", "dashboards/hansard-nodes.json", "dashboards/hansard-offices.json"]
-# Values that Kubernetes knows more of than we do.
+# Values that are passed to Kubernetes unchanged, so the schema accepts any object.
 FREE = {"resources", "nodeSelector", "affinity", "annotations"}
 SETTINGS = {"nodes": "node", "routers": "router", "digest": "digest", "push": "push"}
 
@@ -46,13 +48,15 @@ Json = dict[str, typing.Any]
 
 
 def build(kubectl: str, *components: str) -> dict[tuple[str, str], Json]:
-    """The objects of the base with these components, by kind and name; but for those that the chart makes otherwise."""
+    """Builds the base with these components. Returns the objects by kind and name, except the Namespace and the alerts,
+    which the chart handles differently.
+    """
     with tempfile.TemporaryDirectory() as folder:
         used = [os.path.relpath(K8S / "components" / component, os.path.realpath(folder)) for component in components]
         of = {"resources": [os.path.relpath(K8S / "base", os.path.realpath(folder))], "components": used}
         (pathlib.Path(folder) / "kustomization.yaml").write_text(json.dumps(of), encoding="utf-8")
         built = subprocess.run([kubectl, "kustomize", folder], stdout=subprocess.PIPE, check=True, text=True).stdout
-    # Settings that change roll the pods by an annotation, not by the ConfigMap's name.
+    # Remove the hash from ConfigMap names. The chart uses an annotation to restart pods when settings change.
     named = re.sub(r"\b(hansard-(?:node|router))-[0-9a-z]{10}$", r"\1", built, flags=re.MULTILINE)
     objects = {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(named)}
     return {key: one for key, one in objects.items() if key[0] != "Namespace" and key[1] != "hansard-alerts"}
@@ -63,7 +67,7 @@ def written(objects: typing.Iterable[Json]) -> str:
 
 
 def settings_schema(program: str) -> Json:
-    """All settings of a program that a variable can hold."""
+    """Returns the schema of a program's settings that can be set through environment variables."""
     table = (DEPLOY.parent / "cli/src/settings" / f"{program}.rs").read_text(encoding="utf-8")
     keys = re.findall(r'^        (\w+): ([^"]+), "', table, re.MULTILINE)
     names = [name for name, kind in keys if kind != "Rates"]
@@ -73,7 +77,7 @@ def settings_schema(program: str) -> Json:
 
 
 def schema(values: Json, above: str = "") -> Json:
-    """What may be said: what `values.yaml` has, in the same kinds."""
+    """Returns a schema that accepts only the keys of `values.yaml`, with the same types."""
     properties: Json = {}
     for key, value in values.items():
         if key == "settings":
@@ -89,7 +93,7 @@ def schema(values: Json, above: str = "") -> Json:
 
 
 def files(kubectl: str) -> dict[pathlib.Path, str]:
-    """All that is written, by its place."""
+    """Returns the content of every generated file, by path."""
     base, plain = build(kubectl), build(kubectl, "tls-at-ingress")
     components = K8S / "components"
     made = {
@@ -104,7 +108,7 @@ def files(kubectl: str) -> dict[pathlib.Path, str]:
         made[name.split("/")[-1]] = (components / "monitoring" / name).read_text(encoding="utf-8")
     found = {CHART / "files" / name: text for name, text in made.items()}
     values = schema(yaml.safe_load((CHART / "values.yaml").read_text(encoding="utf-8")))
-    # Helm itself puts this in where a chart is a part of another one.
+    # Helm adds this value when the chart is used as a subchart.
     values["properties"]["global"] = {}
     found[CHART / "values.schema.json"] = json.dumps({"$schema": "http://json-schema.org/draft-07/schema#", **values}, indent=1) + "\n"
     return found

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Says where the Helm chart installs something else than kustomize: deploy/helm/same.py BASE KUSTOMIZE HELM.
+"""Reports differences between the output of Helm and of kustomize. Usage: deploy/helm/same.py BASE KUSTOMIZE HELM.
 
-Of what KUSTOMIZE has beyond BASE; nodes and routers have their settings in another way in each.
+Compares the content only of objects that KUSTOMIZE adds to BASE, because the two configure nodes and routers
+differently.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ Objects = dict[tuple[str, str], dict[str, typing.Any]]
 
 
 def read(path: str) -> Objects:
-    """The objects of a file, by kind and name."""
+    """Returns the objects in a YAML file, by kind and name."""
     with open(path, encoding="utf-8") as file:
         return {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(file) if one}
 

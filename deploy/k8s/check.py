@@ -1,4 +1,4 @@
-"""Rules of ours over built manifests that a schema does not know. Each finding says what to do."""
+"""Checks built manifests against project rules that a schema cannot express. Each finding says how to fix it."""
 
 import ipaddress
 import pathlib
@@ -9,34 +9,34 @@ import yaml
 
 SETTINGS_TABLES = pathlib.Path(__file__).parents[2] / "cli/src/settings"
 PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}, "push": {"health"}}
-# What others have made, and these workers, speak no gRPC.
+# Third-party containers, and workers without a gRPC health service.
 OTHERS = {"clamd", "freshclam", "files", "search"}
-# Where pods find names: a namespace with a pod's labels, or an address, and the port there.
+# The DNS servers that pods must reach. Each has a destination (an address, or a namespace and pod labels) and a port.
 NAMES = {
     "the cluster's DNS": (("kube-system", {"k8s-app": "kube-dns"}), 53),
     "NodeLocal DNSCache in pods": (("kube-system", {"k8s-app": "node-local-dns"}), 53),
     "NodeLocal DNSCache": ("169.254.20.10", 53),
     "NodeLocal DNSCache at the address of the DNS Service": ("10.96.0.10", 53),
-    "the same on GKE": ("34.118.224.10", 53),
+    "NodeLocal DNSCache at the address of GKE's DNS Service": ("34.118.224.10", 53),
     "GKE's Cloud DNS": ("169.254.169.254", 53),
     "AKS's LocalDNS": ("169.254.10.11", 53),
     "OpenShift's DNS": (("openshift-dns", {"dns.operator.openshift.io/daemonset-dns": "default"}), 5353),
 }
-# Where buckets and identity providers are, and the company's directory.
+# Example destinations: one for buckets and identity providers, and one for the company's LDAP server.
 BUCKET = ("203.0.113.7", 443)
 DIRECTORY = ("203.0.113.7", 636)
-# What no pod may reach: credentials of the cloud, and names in the internet, by which data can leave.
+# Destinations that no pod may reach. The metadata service has cloud credentials, and public DNS can leak data.
 METADATA = "the cloud's metadata service"
-FORBIDDEN = {METADATA: ("169.254.169.254", 80), "a DNS of the internet": ("8.8.8.8", 53)}
+FORBIDDEN = {METADATA: ("169.254.169.254", 80), "a public DNS server": ("8.8.8.8", 53)}
 
 
 def settings(role):
-    """The environment variables that `hansard node`, `hansard router` or a worker takes; it refuses all others."""
+    """Returns the environment variables that a node, router or worker accepts. It refuses all others."""
     table = (SETTINGS_TABLES / f"{role}.rs").read_text(encoding="utf-8")
     keys = re.findall(r'^        (\w+): [^"]+, "', table, re.MULTILINE)
-    assert len(keys) > 5, f"{SETTINGS_TABLES}/{role}.rs does not list its settings as it used to"
+    assert len(keys) > 5, f"{SETTINGS_TABLES}/{role}.rs no longer lists its settings in the expected format"
     keys += [f"{secret}_file" for secret in re.findall(r"^        (\w+): Hidden, ", table, re.MULTILINE)]
-    # A table, which only a file can hold.
+    # `rates` is a table, so only a settings file can set it.
     return {f"HANSARD_{key.upper()}" for key in keys} - {"HANSARD_RATES"}
 
 
@@ -51,7 +51,7 @@ def named(documents, kind):
 
 
 def check_images(documents):
-    """What runs is said: without a tag it would be whatever was pushed last."""
+    """Checks that every image has a tag. An untagged image would be whichever was pushed last."""
     for document in documents:
         spec = document.get("spec") or {}
         template = spec.get("jobTemplate", {}).get("spec", spec).get("template", {})
@@ -61,7 +61,7 @@ def check_images(documents):
 
 
 def check_pod(owner, spec, configs, accounts):
-    """One StatefulSet or Deployment."""
+    """Checks the pod spec of a StatefulSet or Deployment."""
     name = f"{owner['kind']} {owner['metadata']['name']}"
     if spec.get("enableServiceLinks") is not False:
         yield f"{name}: set enableServiceLinks to false, else Services look like HANSARD_ settings"
@@ -69,7 +69,7 @@ def check_pod(owner, spec, configs, accounts):
         yield f"{name}: set automountServiceAccountToken to false"
     if spec["serviceAccountName"] not in accounts:
         yield f"{name}: there is no ServiceAccount {spec['serviceAccountName']}"
-    # Workers can wait for a machine that has room.
+    # Workers need no priority class, because they can wait for a machine with free capacity.
     is_worker = owner["metadata"]["labels"]["app.kubernetes.io/component"] == "worker"
     if not is_worker and spec.get("priorityClassName") != spec["serviceAccountName"]:
         yield f"{name}: set its priority class, or it may be evicted first"
@@ -82,7 +82,7 @@ def check_pod(owner, spec, configs, accounts):
 
 
 def check_container(name, container, configs):
-    """One container: its rights, its probes, its settings."""
+    """Checks a container's privileges, probes and settings."""
     rights = container.get("securityContext", {})
     if rights.get("allowPrivilegeEscalation") is not False or rights.get("readOnlyRootFilesystem") is not True:
         yield f"{name}: the container must disable privilege escalation and use a read-only root filesystem"
@@ -110,7 +110,7 @@ def check_container(name, container, configs):
 
 
 def check_settings(name, container, config):
-    """Every setting exists, and is said once."""
+    """Checks that every setting exists and is set only once."""
     own = [variable["name"] for variable in container["env"] if variable["name"].startswith("HANSARD_")]
     for variable in sorted(set(own) | set(config)):
         if variable not in settings(container["name"]):
@@ -130,7 +130,7 @@ def check_settings(name, container, config):
 
 
 def nodes(documents):
-    """The addresses of all pods of the StatefulSets, as they tell them."""
+    """Yields the advertised address of every StatefulSet pod."""
     for name, owner in named(documents, "StatefulSet").items():
         env = owner["spec"]["template"]["spec"]["containers"][0]["env"]
         told = next((variable["value"] for variable in env if variable["name"] == "HANSARD_ADVERTISE"), "")
@@ -139,13 +139,15 @@ def nodes(documents):
 
 
 def are_elsewhere(documents, addresses):
-    """Whether there are other offices, whose nodes have such addresses as ours, outside of this Kubernetes cluster."""
+    """Returns whether all addresses are of nodes in other offices: they share the external domain of this office's
+    nodes.
+    """
     outside = {host.split(".", 1)[1] for host in nodes(documents) if "." in host} - {"hansard-node:7400"}
     return all(address.split(".", 1)[-1] in outside for address in addresses)
 
 
 def check_founding(documents):
-    """All seeds exist, and as many as must agree."""
+    """Checks that all seeds exist, and that their number equals `bootstrap_expect`."""
     configs = named(documents, "ConfigMap").values()
     settings = next(config["data"] for config in configs if "HANSARD_SEEDS" in config["data"])
     hosts = set(nodes(documents))
@@ -157,7 +159,7 @@ def check_founding(documents):
 
 
 def check_nodes_named(documents):
-    """Routers and workers are told of nodes that there are."""
+    """Checks that the node addresses given to routers and workers exist."""
     hosts = {*nodes(documents), *(f"{name}:7400" for name in named(documents, "Service"))}
     for name, config in named(documents, "ConfigMap").items():
         told = config["data"].get("HANSARD_NODES") or config["data"].get("NODES", "")
@@ -167,7 +169,9 @@ def check_nodes_named(documents):
 
 
 def check_office(documents):
-    """Where there are other offices: they reach each node, its own office goes there directly, and drains take turns."""
+    """With several offices, checks that other offices can reach each node, that local traffic goes directly to it, and
+    that nodes drain one at a time.
+    """
     addresses = {address.split(".")[0]: address for address in nodes(documents)}
     if all(".hansard-node:" in address for address in addresses.values()):
         return
@@ -190,15 +194,15 @@ def check_office(documents):
 
 
 def selects(selector, labels):
-    """Whether a selector of Kubernetes takes something with these labels."""
+    """Returns whether a Kubernetes label selector matches these labels."""
     expressions = selector.get("matchExpressions", [])
-    assert all(expression["operator"] == "In" for expression in expressions), "check.py knows the operator In alone"
+    assert all(expression["operator"] == "In" for expression in expressions), "check.py supports only the operator In"
     exact = all(labels.get(key) == value for key, value in selector.get("matchLabels", {}).items())
     return exact and all(labels.get(expression["key"]) in expression["values"] for expression in expressions)
 
 
 def is_place(peer, place):
-    """Whether a peer of a NetworkPolicy is this place."""
+    """Returns whether a NetworkPolicy peer matches the destination."""
     if isinstance(place, str):
         address, block = ipaddress.ip_address(place), peer.get("ipBlock", {"cidr": "::/128"})
         within = [address in ipaddress.ip_network(cidr) for cidr in [block["cidr"], *block.get("except", [])]]
@@ -209,11 +213,11 @@ def is_place(peer, place):
 
 
 def reaches(policies, pod, place, port):
-    """Whether pods with these labels may open connections to a port of a place."""
+    """Returns whether a pod with these labels may connect to a port of the destination."""
     for policy in policies:
         if selects(policy["spec"]["podSelector"], pod):
             for rule in policy["spec"].get("egress", []):
-                # A rule without ports is for all.
+                # A rule without ports allows all ports.
                 ports = {allowed["port"] for allowed in rule.get("ports", [])}
                 if port in (ports or {port}) and any(is_place(peer, place) for peer in rule["to"]):
                     return True
@@ -221,7 +225,7 @@ def reaches(policies, pod, place, port):
 
 
 def check_network(documents):
-    """Names are found in every kind of cluster, and the policies keep pods from what is not theirs."""
+    """Checks that NetworkPolicies allow DNS in every kind of cluster, and block the forbidden destinations."""
     policies = named(documents, "NetworkPolicy").values()
     for owner, _ in pods(documents):
         labels, name = owner["spec"]["template"]["metadata"]["labels"], owner["metadata"]["name"]
@@ -234,7 +238,9 @@ def check_network(documents):
 
 
 def check_service(documents):
-    """The Service of the routers says what they speak: proxies go by its protocols, and by the ports 443 and 8443."""
+    """Checks that the router Service matches the routers' use of TLS. Proxies infer TLS from `appProtocol`, and from
+    the ports 443 and 8443.
+    """
     routers = [spec["containers"][0] for _, spec in pods(documents) if spec["containers"][0]["name"] == "router"]
     tls = {any(variable["name"] == "HANSARD_CLIENT_TLS_CERT" for variable in router["env"]) for router in routers}
     for port in named(documents, "Service")["hansard-router"]["spec"]["ports"]:
@@ -244,7 +250,7 @@ def check_service(documents):
 
 
 def check_entries(documents):
-    """What lets people in from outside leads to a port of the routers' Service."""
+    """Checks that every HTTPRoute and Ingress leads to a port of the router Service."""
     ports = named(documents, "Service")["hansard-router"]["spec"]["ports"]
     there = {port["port"] for port in ports} | {port["name"] for port in ports}
     led = [backend for route in named(documents, "HTTPRoute").values() for rule in route["spec"]["rules"] for backend in rule["backendRefs"]]
@@ -257,7 +263,7 @@ def check_entries(documents):
 
 
 def check_outside(documents):
-    """Routers reach whom their settings name, and ask for no Secret that a company may not have."""
+    """Checks that routers can reach the services in their settings, and require no Secret that a company may lack."""
     policies, configs = named(documents, "NetworkPolicy").values(), named(documents, "ConfigMap")
     for owner, spec in pods(documents):
         container = spec["containers"][0]
@@ -277,7 +283,7 @@ def check_outside(documents):
 
 
 def check_certificates(documents):
-    """An authority keeps its key when it is renewed: others renew what it signed at times of their own."""
+    """Checks that a CA keeps its key on renewal, because the certificates that it signed are renewed at other times."""
     for name, certificate in named(documents, "Certificate").items():
         spec = certificate["spec"]
         if spec.get("isCA") and spec["privateKey"].get("rotationPolicy") != "Never":
@@ -288,7 +294,9 @@ def check_certificates(documents):
 
 
 def check_restore(documents):
-    """What makes a cluster's first node (restore.yaml, recover.yaml) leaves a disk that its StatefulSet goes on with, and reaches what it reads."""
+    """Checks the Jobs that create a cluster's first node (restore.yaml, recover.yaml). Each must leave a volume that
+    its StatefulSet can start from, and must be able to reach its input.
+    """
     policies, sets = named(documents, "NetworkPolicy").values(), named(documents, "StatefulSet").items()
     for name, job in named(documents, "Job").items():
         template = job["spec"]["template"]
@@ -324,7 +332,7 @@ def check_restore(documents):
 
 
 def check_monitors(documents):
-    """What is to be scraped is there."""
+    """Checks that each PodMonitor selects the pods, and scrapes a port that exists."""
     for name, monitor in named(documents, "PodMonitor").items():
         for owner, spec in pods(documents):
             if not selects(monitor["spec"]["selector"], owner["spec"]["template"]["metadata"]["labels"]):
@@ -335,7 +343,7 @@ def check_monitors(documents):
 
 
 def check(documents):
-    """All rules over one built overlay."""
+    """Yields the findings of all rules for one built overlay."""
     yield from check_images(documents)
     yield from check_monitors(documents)
     yield from check_network(documents)
@@ -359,7 +367,7 @@ def check(documents):
     for name in ("hansard-node", "hansard-router"):
         if named(documents, "PodDisruptionBudget").get(name, {}).get("spec", {}).get("maxUnavailable") != 1:
             yield f"the PodDisruptionBudget {name} must allow one at a time"
-    # Without it a drain takes nodes that are not ready whatever the budget, and their votes with them.
+    # Otherwise a drain evicts unready nodes regardless of the budget, and their votes are lost.
     budget = named(documents, "PodDisruptionBudget").get("hansard-node", {}).get("spec", {})
     if budget.get("unhealthyPodEvictionPolicy") != "IfHealthyBudget":
         yield "the PodDisruptionBudget hansard-node must cover nodes that are not ready, because they still vote"

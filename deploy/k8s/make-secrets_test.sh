@@ -1,5 +1,6 @@
 #!/bin/sh
-# make-secrets.sh renews certificates without anybody refusing another meanwhile, and what clients see can be left as it is.
+# Tests that certificates renewed by make-secrets.sh are compatible with the old ones, and that internal.yaml leaves the
+# public certificate unchanged.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -13,17 +14,17 @@ fail() {
 }
 
 make_secrets() {
-    "$here/make-secrets.sh" "$scratch/made" "$scratch/jwks.json" hansard.example.com >"$scratch/told" 2>"$scratch/said"
+    "$here/make-secrets.sh" "$scratch/made" "$scratch/jwks.json" hansard.example.com >"$scratch/stdout" 2>"$scratch/stderr"
 }
 
-make_secrets || fail "$(cat "$scratch/said")"
+make_secrets || fail "$(cat "$scratch/stderr")"
 cp -r "$scratch/made" "$scratch/before"
-make_secrets || fail "it does not run again: $(cat "$scratch/said")"
-grep -q "replaces the previous self-signed certificate" "$scratch/told" || fail "it does not say that clients have to trust another certificate"
+make_secrets || fail "the second run failed: $(cat "$scratch/stderr")"
+grep -q "replaces the previous self-signed certificate" "$scratch/stdout" || fail "the output does not mention the new public certificate"
 for role in node router worker; do
     cmp -s "$scratch/before/$role.crt" "$scratch/made/$role.crt" && fail "the certificate of $role is not renewed"
-    openssl verify -CAfile "$scratch/before/ca.crt" "$scratch/made/$role.crt" >/dev/null || fail "a new $role is refused by those of before"
-    openssl verify -CAfile "$scratch/made/ca.crt" "$scratch/before/$role.crt" >/dev/null || fail "a $role of before is refused by new ones"
+    openssl verify -CAfile "$scratch/before/ca.crt" "$scratch/made/$role.crt" >/dev/null || fail "the old CA rejects the new $role certificate"
+    openssl verify -CAfile "$scratch/made/ca.crt" "$scratch/before/$role.crt" >/dev/null || fail "the renewed CA rejects the old $role certificate"
 done
 
 names() {
@@ -31,15 +32,15 @@ names() {
 }
 internal="hansard-node-tls hansard-router-tls hansard-worker-tls"
 [ "$(names "$scratch/made/internal.yaml")" = "$internal" ] || fail "internal.yaml has $(names "$scratch/made/internal.yaml")"
-[ "$(names "$scratch/made/secrets.yaml")" = "$internal hansard-router-public hansard-jwks" ] || fail "secrets.yaml does not have all"
-"$here/make-secrets.sh" "$scratch/without" hansard.example.com >/dev/null || fail "it asks for keys that sign tokens where there are none"
+[ "$(names "$scratch/made/secrets.yaml")" = "$internal hansard-router-public hansard-jwks" ] || fail "secrets.yaml lacks a Secret"
+"$here/make-secrets.sh" "$scratch/without" hansard.example.com >/dev/null || fail "the run without a JWKS file failed"
 [ "$(names "$scratch/without/secrets.yaml")" = "$internal hansard-router-public" ] || fail "secrets.yaml has $(names "$scratch/without/secrets.yaml")"
-"$here/make-secrets.sh" --offices boston,denver "$scratch/offices" chat.example.com >/dev/null || fail "it makes nothing for offices"
+"$here/make-secrets.sh" --offices boston,denver "$scratch/offices" chat.example.com >/dev/null || fail "the run with --offices failed"
 for name in chat.example.com denver.chat.example.com; do
     openssl x509 -in "$scratch/offices/public.crt" -noout -checkhost $name | grep -q 'does match' || fail "clients would refuse $name"
 done
 
 rm "$scratch/made/ca.key"
 if make_secrets || ! cmp -s "$scratch/before/ca.crt" "$scratch/made/ca.crt"; then
-    fail "without the authority's key it makes another authority"
+    fail "a missing CA key must fail the run and leave the CA unchanged"
 fi

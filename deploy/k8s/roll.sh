@@ -48,17 +48,17 @@ is_ready() {
 }
 
 # Prints the target revision of the pod's StatefulSet.
-wanted() {
+target_revision() {
     owner=$(k get pod "$1" --output 'jsonpath={.metadata.ownerReferences[0].name}')
     k get statefulset "$owner" --output 'jsonpath={.status.updateRevision}'
 }
 
-has() {
+current_revision() {
     k get pod "$1" --output 'jsonpath={.metadata.labels.controller-revision-hash}'
 }
 
 is_new() {
-    [ "$(has "$1")" = "$(wanted "$1")" ]
+    [ "$(current_revision "$1")" = "$(target_revision "$1")" ]
 }
 
 # Deletes a pod and waits until its replacement exists.

@@ -1,6 +1,8 @@
 #!/bin/sh
-# roll.sh takes one pod at a time, sick ones first, and skips those that are up to date, shown with a kubectl of our own that keeps
-# three pods in files: revision, uid and state. It refuses to delete a healthy one while another is not ready.
+# Tests that roll.sh replaces one pod at a time, starts with unhealthy pods, and skips pods that are up to date.
+#
+# A stub kubectl keeps the revision, uid and health of three pods in files. The stub refuses to delete a healthy pod
+# while another pod is not ready.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -15,9 +17,9 @@ set -eu
 shift 2
 case "$1 $2" in
 "wait pod")
-    # A pod that was replaced becomes ready when somebody waits for it; one that is sick never does.
+    # A replaced pod becomes ready when the script waits for it. An unhealthy pod never does.
     for pod in "$STATE"/pods/*; do sed -i 's/starting/ready/' "$pod"; done
-    ! grep -q sick "$STATE"/pods/* ;;
+    ! grep -q unhealthy "$STATE"/pods/* ;;
 "get pods") echo "hansard-node-a-0 hansard-node-b-0 hansard-node-c-0" ;;
 "get pod")
     read -r revision uid health <"$STATE/pods/$3"
@@ -29,7 +31,7 @@ case "$1 $2" in
     esac ;;
 "get statefulset") echo new ;;
 "delete pod")
-    grep -q ready "$STATE/pods/$3" && grep -qE 'starting|sick' "$STATE"/pods/* && { echo "two at a time" >>"$STATE/faults"; exit 1; }
+    grep -q ready "$STATE/pods/$3" && grep -qE 'starting|unhealthy' "$STATE"/pods/* && { echo "two at a time" >>"$STATE/faults"; exit 1; }
     echo "$3" >>"$STATE/deleted"
     echo "new uid-$3-2 $BECOMES" >"$STATE/pods/$3" ;;
 *) exit 64 ;;
@@ -37,7 +39,7 @@ esac
 STUB
 chmod +x "$state/bin/kubectl"
 
-# Three pods as they are before; the new revision becomes `starting` or `sick`.
+# Sets the initial state of the three pods, and the health that a replaced pod gets: `starting` or `unhealthy`.
 begin() {
     echo "$1" >"$state/pods/hansard-node-a-0"
     echo "$2" >"$state/pods/hansard-node-b-0"
@@ -61,17 +63,17 @@ replaced() {
 }
 
 begin "old 1 ready" "new 1 ready" "old 1 ready" starting
-roll && replaced "hansard-node-a-0 hansard-node-c-0 " || fail "a change does not come to each old pod once"
+roll && replaced "hansard-node-a-0 hansard-node-c-0 " || fail "each outdated pod must be replaced once"
 : >"$state/deleted"
 roll && replaced "" && grep -q "hansard-node-a-0 is up to date" "$state/log" || fail "a second run is not a no-op"
 
-begin "old 1 ready" "old 1 ready" "old 1 sick" starting
-roll && replaced "hansard-node-c-0 hansard-node-a-0 hansard-node-b-0 " || fail "a sick pod does not go first"
+begin "old 1 ready" "old 1 ready" "old 1 unhealthy" starting
+roll && replaced "hansard-node-c-0 hansard-node-a-0 hansard-node-b-0 " || fail "an unhealthy pod must be replaced first"
 
-begin "old 1 ready" "new 1 sick" "old 1 ready" starting
-! roll && replaced "" && grep -q "hansard-node-b-0 did not become ready" "$state/log" || fail "it goes on with a change that makes pods sick"
+begin "old 1 ready" "new 1 unhealthy" "old 1 ready" starting
+! roll && replaced "" && grep -q "hansard-node-b-0 did not become ready" "$state/log" || fail "the rollout must not continue while an updated pod is unhealthy"
 
-begin "old 1 ready" "old 1 ready" "old 1 ready" sick
-! roll && replaced "hansard-node-a-0 " || fail "it does not stop at the first pod that a change makes sick"
+begin "old 1 ready" "old 1 ready" "old 1 ready" unhealthy
+! roll && replaced "hansard-node-a-0 " || fail "the rollout must stop at the first pod that becomes unhealthy"
 
-[ ! -f "$state/faults" ] || fail "it took two pods at a time"
+[ ! -f "$state/faults" ] || fail "two pods were replaced at once"

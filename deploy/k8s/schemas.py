@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Validates manifests strictly for versions of Kubernetes: schemas.py VERSION,... FILE... . What several files have alike is looked at once."""
+"""Validates manifests strictly against the schemas of Kubernetes versions. Usage: schemas.py VERSION,... FILE...
+
+A document that appears in several files is validated once.
+"""
 
 import functools
 import json
@@ -9,12 +12,13 @@ from typing import Any
 import yaml
 from kubernetes_validate import utils
 
-# Kubernetes' schemas know nothing of the kinds of cert-manager, the Prometheus operator and the Gateway API, which check.py looks at.
+# The Kubernetes schemas do not cover cert-manager, the Prometheus operator or the Gateway API. check.py checks their
+# objects.
 OTHERS = ("cert-manager.io/", "monitoring.coreos.com/", "gateway.networking.k8s.io/")
 
 
 def documents(files: list[str]) -> dict[str, tuple[str, dict[str, Any]]]:
-    """Each document that is another one than those before, with the first file that has it."""
+    """Returns each distinct document, with the first file that contains it."""
     found: dict[str, tuple[str, dict[str, Any]]] = {}
     for name in files:
         with open(name, encoding="utf-8") as file:
@@ -25,7 +29,7 @@ def documents(files: list[str]) -> dict[str, tuple[str, dict[str, Any]]]:
 
 
 def main(versions: str, *files: str) -> int:
-    # It reads them from disk for each document.
+    # The library would read the schemas from disk again for each document.
     utils.schema_contents = functools.cache(utils.schema_contents)
     wrong = 0
     for name, document in documents(list(files)).values():

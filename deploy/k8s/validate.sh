@@ -11,7 +11,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT INT TERM
 . "$here/tools.sh"
 
-# Prints what to validate: a name and the folder it is built from.
+# Prints the targets to validate, one per line: a name and the folder to build.
 targets() {
     for overlay in "$here"/overlays/*/; do
         echo "overlay-$(basename "$overlay") $overlay"
@@ -27,7 +27,7 @@ components: [$(realpath --relative-to="$scratch/$name" "$component")]
 YAML
         echo "$name $scratch/$name"
     done
-    # Workers find their nodes in production, too.
+    # Workers must also find their nodes in the production overlay.
     mkdir -p "$scratch/workers"
     cat >"$scratch/workers/kustomization.yaml" <<YAML
 apiVersion: kustomize.config.k8s.io/v1beta1
@@ -59,7 +59,8 @@ while read -r name folder; do
 done <"$scratch/targets"
 [ "$count" -ge 5 ] || fail "only $count overlays and components were found"
 
-# What makes a cluster's first node anew, as it is and with all lines switched on, beside what it is for.
+# The Jobs that re-create a cluster's first node, both as shipped and with all optional lines enabled. Each is combined
+# with the manifests of its cluster.
 for job in restore recover; do
     cp "$here/$job.yaml" "$scratch/$job.off"
     sed 's/#\([^ ]\)/\1/' "$here/$job.yaml" >"$scratch/$job.on"
@@ -69,7 +70,7 @@ for job in restore recover; do
     done
 done
 
-# The Helm chart installs what the base does, and each value counts.
+# The Helm chart must be up to date with the base, and must build with each of its values.
 "$venv/bin/python" "$here/../helm/render.py" "$kubectl" --check || fail "the Helm chart is out of date: run deploy/helm/render.sh"
 chart() { # values
     "$helm" template hansard "$here/../helm/hansard" --namespace hansard --set "$1"
@@ -85,7 +86,7 @@ for values in "" \
     chart "$values" >"$scratch/helm-$count.yaml" || fail "the Helm chart can't be built with $values"
     count=$((count + 1))
 done
-# With files both ways of installing it give the same.
+# With file attachments enabled, Helm and kustomize must install the same objects.
 "$kubectl" kustomize "$here/base" >"$scratch/base" || fail "the base can't be built"
 for scanner in files:none antivirus:clamd icap:icap://scanner.example.com:1344/avscan; do
     chart "antivirus.files=s3://hansard-files?region=us-east-1,antivirus.scanner=${scanner#*:}" >"$scratch/helm-${scanner%%:*}.yaml" || fail "the Helm chart can't be built with $scanner"
@@ -101,7 +102,7 @@ done
 check_schemas "$scratch"/*.yaml
 "$venv/bin/python" "$here/check.py" "$scratch"/*.yaml || fail "the manifests failed check.py"
 
-# All alerts lead to where an operator keeps their pages, by the component as by the chart.
+# All alerts must link to the operator's runbook URL, with both the component and the chart.
 pages=https://wiki.example.com/chat
 mkdir "$scratch/runbook" "$scratch/alerts"
 sed "s,address=.*,address=$pages," "$here/components/runbook/kustomization.yaml" >"$scratch/runbook/kustomization.yaml"
@@ -122,7 +123,7 @@ sed 's/podManagementPolicy/podManagementPolice/' "$scratch/overlay-dev.yaml" >"$
 if "$venv/bin/python" "$here/schemas.py" 1.34 "$scratch/broken.yaml" >/dev/null 2>&1; then
     fail "the validator accepts a field that does not exist"
 fi
-# So must check.py, for each of these changes.
+# Checks that check.py rejects a manifest after a sed edit.
 refuses() {
     sed "$2" "$scratch/$1.yaml" >"$scratch/broken.yaml"
     if "$venv/bin/python" "$here/check.py" "$scratch/broken.yaml" 2>/dev/null; then

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # Promise faults-are-visible.
-"""The alerts that alerts_test.py leaves out fire over real processes that have their fault, and are silent without it.
+"""Tests the alerts that alerts_test.py leaves out. Each must fire when real processes have its fault, and only then.
 
     unshare --mount deploy/monitoring/alerts_nightly_test.py HANSARD OLDER PROMETHEUS SCANNERS SLAPD [STEP…]
 
-HANSARD has fail points, and OLDER is the program of another release. Each step has a small cluster of its own, and all
-run unless some are named. Only `disk` needs root and the mount namespace.
+HANSARD must be built with fail points, and OLDER is the binary of an earlier release. Each step has its own small
+cluster. All steps run unless some are named. Only `disk` needs root and the mount namespace.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from prometheus import Prometheus, wait
 from slapd import Slapd
 from watch import NIGHTLY, Watch, quick_rules, refused
 
-# Bounds that a test can't wait for, and what stands in their place.
+# Thresholds that take too long to reach in a test, each with its replacement.
 LOWER_BOUNDS = {
     "ApplyBehind": [("> 10000", "> 20")],
     "CheckpointsBehind": [("> 60", "> 5")],
@@ -36,7 +36,7 @@ LOWER_BOUNDS = {
     "BackupsStopped": [("> 6 * 3600", "> 10")],
     "BackupDrillMissing": [("> 8 * 86400", "> 10")],
 }
-# What the runbook tells a company to add that has no backups watched.
+# The rule that the runbook recommends to a company that does not monitor backups.
 BACKUPS_UNWATCHED = """
   - name: own
     rules:
@@ -56,7 +56,7 @@ class Programs:
 
 
 class Company(Watch):
-    """Nodes, a router and a Prometheus. A step changes their settings, and then has them `begin`."""
+    """Nodes, a router and a Prometheus. A step adjusts their settings, and then calls `start`."""
 
     def __init__(self, running: contextlib.ExitStack, programs: Programs, nodes: list[str]) -> None:
         super().__init__(running, {})
@@ -77,7 +77,7 @@ class Company(Watch):
         self.offices.start(*self.nodes, ROUTER)
 
     def end(self) -> None:
-        """What is done again and again ends first, so that it starts no process and writes no file later."""
+        """Stops the repeating actions first, so that they cannot start a process or write a file afterwards."""
         self.is_over.set()
         for thread in self.repeating:
             thread.join()
@@ -90,7 +90,9 @@ class Company(Watch):
         self.await_alerts(step, {"all": set(alerts.split())}, maybe, texts)
 
     def expect_silence(self, step: str) -> None:
-        """For some seconds in which all processes are scraped: one that is away for a moment is silent, too."""
+        """Waits for three seconds without alerts in which every process was scraped. A process that is briefly down
+        would also raise no alert.
+        """
         others = f'ALERTS{{alertname!~"Hansard({"|".join(self.passed_over)})"}}'
         scraped = f"count(min_over_time(up[3s]) == 1 and up offset 3s) == {len(self.targets)}"
         quiet = f"{scraped} unless on () count_over_time({others}[3s])"
@@ -102,10 +104,10 @@ class Company(Watch):
 
 
 def replicas(company: Company) -> None:
-    """Boston leads, people talk all the while, and the followers fall ill."""
+    """Causes faults in the followers, while Boston leads and messages are sent continuously."""
     offices, folder = company.offices, company.folder
     for node in company.nodes:
-        # A fail point holds the thread that passes it, and the rest of the node is to go on.
+        # A fail point blocks its thread, so add worker threads to keep the rest of the node running.
         points = ["env", f"FAILPOINTS_CONTROL={folder}/{node}.points", "TOKIO_WORKER_THREADS=8"]
         company.process[node].command[:0] = points
 
@@ -121,11 +123,11 @@ def replicas(company: Company) -> None:
     room = offices.create_room("talk")
     company.keep_talking(room, 1)
     chatter = company.keep_talking(room, 0.02)
-    # One account talks for all people.
+    # One account sends all messages, which would count as a flood.
     company.passed_over = {"DiskFillsUp", "AccountFloods"}
-    company.expect_silence("all is well")
+    company.expect_silence("no fault")
 
-    # No fail point lies within the time that is measured, so the system call itself is delayed.
+    # There is no fail point inside the measured interval, so delay the system call itself.
     threads = pathlib.Path(f"/proc/{company.process['denver'].child.pid}/task")
     writer = next(path.parent.name for path in threads.glob("*/comm") if path.read_text() == "log-writer\n")
     delay = ["strace", "-p", writer, "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=200000"]
@@ -133,28 +135,28 @@ def replicas(company: Company) -> None:
     company.process["strace"].start()
     company.expect("a disk is slow", "FsyncSlow", FsyncSlow="in denver")
     company.process["strace"].kill()
-    company.expect_silence("it is quick again")
+    company.expect_silence("the disk is fast again")
     company.passed_over.add("FsyncSlow")
 
     tell_fail_points("denver", "log-sync=pause")
     company.expect("a disk hangs", "LogQueueLong", maybe="ApplyBehind ReplicaStuck NotReady", LogQueueLong="in denver")
     tell_fail_points("denver", "")
-    company.expect_silence("it is back")
+    company.expect_silence("the disk responds again")
     tell_fail_points("denver", "applied=sleep(3000)")
     company.expect("a node applies slowly", "ApplyBehind", maybe="NotReady", ApplyBehind="in denver")
     tell_fail_points("denver", "applied=pause")
-    company.expect("and not at all", "ApplyBehind ReplicaStuck", maybe="NotReady", ReplicaStuck="in denver")
+    company.expect("the node stops applying", "ApplyBehind ReplicaStuck", maybe="NotReady", ReplicaStuck="in denver")
     tell_fail_points("denver", "")
-    company.expect_silence("it goes on")
-    # Followers that apply nothing take only so many entries.
+    company.expect_silence("the node applies again")
+    # Followers that do not apply entries accept only a limited number, so slow down the traffic.
     chatter.set()
     for node in ("denver", "bangalore"):
         tell_fail_points(node, "applied=pause")
-    company.expect("two of three take entries and sign none", "CheckpointsBehind", maybe="ApplyBehind NotReady")
+    company.expect("two of three nodes accept entries but sign no checkpoint", "CheckpointsBehind", maybe="ApplyBehind NotReady")
     offices.say(room, "Messages pass all the same.")
     for node in ("denver", "bangalore"):
         tell_fail_points(node, "")
-    company.expect_silence("they sign again")
+    company.expect_silence("the nodes sign again")
 
 
 def feed(company: Company) -> None:
@@ -176,10 +178,10 @@ def feed(company: Company) -> None:
     company.expect_silence("a room is followed")
     link.to_lose = (bytes.fromhex(room), b"the second")
     offices.say(room, "the second")
-    wait("an entry is lost on its way", lambda: not link.to_lose)
+    wait("the link drops an entry", lambda: not link.to_lose)
     offices.say(room, "the third")
     company.expect("a feed skips an entry", "FeedHoles", FeedHoles=ROUTER)
-    # The alert promises that nobody misses anything.
+    # The alert's text promises that no client misses a message.
     has_read("the second")
 
 
@@ -196,13 +198,13 @@ def neighbours(company: Company) -> None:
     offices.start("clamd", "scan")
     known = f"hansard_router_ldap_people == {len(people)} and on () hansard_scan_signatures_age_seconds >= {2 * DAY}"
     wait("the directory and the scanner are read", lambda: company.query(known), company.process["clamd"].log.read_text)
-    company.expect_silence("signatures are two days old, and all people are there")
+    company.expect_silence("signatures are two days old, and all users are in the directory")
     slapd.delete(people[1:])
     publish_signatures(folder, 2, 4 * DAY)
     offices.start("clamd")
-    # The account that is stopped is the directory's own.
+    # AccountStopped refers to the LDAP sync's own account.
     alerts = "SignaturesOld LeaversHeld AccountStopped"
-    company.expect("four days, and five are gone", alerts, SignaturesOld="4d", LeaversHeld="5 users")
+    company.expect("signatures are four days old, and five users are deleted", alerts, SignaturesOld="4d", LeaversHeld="5 users")
 
 
 def backups(company: Company) -> None:
@@ -210,9 +212,9 @@ def backups(company: Company) -> None:
     schedule = offices.add_worker("schedule", ["backup", "--store", f"{folder}/scheduled", "--every", "3s"])
     company.begin(exporters.address, own_rules="")
     schedule.start(nodes=address())
-    company.expect("a schedule of backups never reaches the nodes", "NoBackups NoBackupsForADay")
+    company.expect("a backup schedule never reaches the nodes", "NoBackups NoBackupsForADay")
     schedule.start()
-    company.expect_silence("it does")
+    company.expect_silence("the schedule reaches the nodes")
 
     worker = {"nodes": offices.seeds, **offices.certificate("worker")}
     jobs = {}
@@ -227,12 +229,12 @@ def backups(company: Company) -> None:
             exporters.run_cronjob(name, office, process)
         exporters.run_unit("hansard-backup-drill@denver.service", jobs["hansard-backup-drill", "denver"])
 
-    # Where Denver's backups should be, there is a file.
+    # A file in place of Denver's backup folder makes its backups fail.
     (folder / "backups").mkdir()
     (folder / "backups/denver").touch()
     company.keep_doing(run_jobs, 2)
     company.expect(
-        "the backups of one office of two have never worked, nor have its drills",
+        "backups and drills have never succeeded in one of two offices",
         "BackupMissing BackupsStopped BackupDrillMissing UnitFailed",
         UnitFailed="hansard-backup-drill@denver.service",
     )
@@ -240,13 +242,13 @@ def backups(company: Company) -> None:
     def offices_named() -> list[str]:
         return [alert["metric"].get("cluster") for alert in company.query('ALERTS{alertname=~"HansardBackup.*"}')]
 
-    wait("that office alone is named", lambda: offices_named() == ["denver"] * 3, lambda: str(offices_named()))
+    wait("the alerts name only that office", lambda: offices_named() == ["denver"] * 3, lambda: str(offices_named()))
     (folder / "backups/denver").unlink()
-    company.expect_silence("they do")
+    company.expect_silence("backups and drills succeed")
 
 
 def releases(company: Company) -> None:
-    """An upgrade in its order: nodes, then routers."""
+    """Upgrades in the documented order: nodes, then routers."""
     node, router = company.process["boston"], company.process[ROUTER]
     node.command[0] = router.command[0] = company.programs.older
     # The first release had no files.
@@ -258,7 +260,7 @@ def releases(company: Company) -> None:
     company.expect("the router is forgotten in an upgrade", "ReleasesMixed", ReleasesMixed="2 releases")
     router.command[0] = company.programs.hansard
     company.offices.start(ROUTER)
-    company.expect_silence("it is upgraded")
+    company.expect_silence("the router is upgraded")
 
 
 def clocks(company: Company) -> None:
@@ -266,9 +268,9 @@ def clocks(company: Company) -> None:
     company.offices.say(company.offices.create_room("today"), "What time is it?")
     company.expect_silence("the clock is right")
     company.process["boston"].start(*clock_ahead(3 * DAY))
-    company.expect("it leaps by three days", "ClocksNotBelieved ClockOff")
+    company.expect("the clock jumps by three days", "ClocksNotBelieved ClockOff")
     company.offices.start("boston")
-    company.expect_silence("it is mended")
+    company.expect_silence("the clock is corrected")
 
 
 def disk(company: Company) -> None:
@@ -278,16 +280,16 @@ def disk(company: Company) -> None:
     company.passed_over.clear()
     company.begin()
     company.keep_talking(company.offices.create_room("talk"), 0.2)
-    company.expect_silence("the disk has room for long")
+    company.expect_silence("the disk has plenty of space")
 
     def write_beside() -> None:
         with open(place / "neighbour", "ab") as neighbour:
             neighbour.write(bytes(1 << 20))
 
     writing = company.keep_doing(write_beside, 0.25)
-    company.expect("somebody else fills it", "DiskFillsUp", DiskFillsUp="in boston")
+    company.expect("another process fills the disk", "DiskFillsUp", DiskFillsUp="in boston")
     writing.set()
-    company.expect_silence("and stops")
+    company.expect_silence("the process stops writing")
 
 
 STEPS = {step.__name__: step for step in (replicas, feed, neighbours, backups, releases, clocks, disk)}
@@ -296,7 +298,7 @@ STEPS = {step.__name__: step for step in (replicas, feed, neighbours, backups, r
 def main(programs: Programs, chosen: list[str]) -> None:
     if unknown := set(chosen) - set(STEPS):
         sys.exit(
-            f"alerts_nightly_test.py: there is no step {', '.join(sorted(unknown))}; name some of: {' '.join(STEPS)}"
+            f"alerts_nightly_test.py: unknown step {', '.join(sorted(unknown))}; choose from: {' '.join(STEPS)}"
         )
     seen = set()
     for name in chosen or STEPS:
@@ -307,8 +309,8 @@ def main(programs: Programs, chosen: list[str]) -> None:
             STEPS[name](company)
         seen |= company.seen
     if not chosen and (untried := NIGHTLY - seen):
-        sys.exit(f"alerts_nightly_test.py: cause the faults of {', '.join(sorted(untried))}")
-    print(f"alerts: {len(seen & NIGHTLY)} more were seen firing over real processes, and silent without a fault")
+        sys.exit(f"alerts_nightly_test.py: add steps that trigger {', '.join(sorted(untried))}")
+    print(f"alerts: {len(seen & NIGHTLY)} more fired on real faults, and were silent otherwise")
 
 
 if __name__ == "__main__":

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 # Promise faults-are-visible: Each alert fires when it should, also where series are missing.
-"""Alerts fire over real processes that have their fault, and are silent over the same processes without it.
+"""Tests that alerts fire when real processes have their fault, and are silent otherwise.
 
     unshare --mount deploy/monitoring/alerts_test.py HANSARD PROMETHEUS SCANNERS
 
-One Prometheus sees all four offices, another one Denver alone. Their rules are those that are shipped, with seconds
-for minutes and hours. At each step exactly the expected alerts must fire. It needs root, for a disk that gets small.
-The faults of the other alerts are caused by alerts_nightly_test.py.
+One Prometheus scrapes all four offices, and another scrapes only Denver. They use the shipped rules, with minutes
+and hours shortened to seconds. At each step, exactly the expected alerts must fire. The test needs root to shrink a
+disk. alerts_nightly_test.py covers the remaining alerts.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from offices import NODES, ROUTERS, Offices, address, clock_ahead
 from prometheus import Prometheus, wait
 from watch import NIGHTLY, Watch, all_alerts, quick_rules, refused
 
-# Bounds that a test can't wait for, and what stands in their place.
+# Thresholds that take too long to reach in a test, each with its replacement.
 LOWER_BOUNDS = {
     "ReplicaBehind": ("> 10000", "> 5"),
     "WorkerStandsStill": ("> 3600", "> 8"),
@@ -46,7 +46,7 @@ DENVER = {"site": "denver", "form": "HOME_FORM_NEAR", "alone": "12s", "noCopies"
 
 
 class Month(Watch):
-    """The company, its two Prometheuses, and what befalls them."""
+    """A cluster with two Prometheus servers, and the faults that the test causes in it."""
 
     def __init__(self, running: contextlib.ExitStack, hansard: str, prometheus: str, scanners: str) -> None:
         self.folder = folder = pathlib.Path(running.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
@@ -76,8 +76,11 @@ class Month(Watch):
             offices.add_worker(name, ["backup", "--name", name, "--store", store, "--every", "3s"])
 
     def expect(self, step: str, everywhere: str = "", of_all: str = "", maybe: str = "", **texts: str) -> None:
-        """Waits until these alerts have fired and no other one is even pending: `everywhere` in both Prometheuses, `of_all`
-        in the one that sees all offices. `maybe` may come with the fault. `texts`: what an alert's summary has."""
+        """Waits until the given alerts have fired, and no other alert is firing or pending.
+
+        `everywhere` must fire in both Prometheus servers, and `only_global` in the server that scrapes all offices.
+        `tolerated` alerts are ignored. `summaries` maps an alert to text that its summary must contain.
+        """
         wanted = {"denver": set(everywhere.split()), "all": {*everywhere.split(), *of_all.split()}}
         self.await_alerts(step, wanted, maybe, texts)
 
@@ -89,12 +92,12 @@ class Month(Watch):
 
     @staticmethod
     def called(node) -> str:
-        """What this test calls a node of the cluster's status."""
+        """Returns this test's alias for a node in the cluster status."""
         return next(called for called, (site, name) in NODES.items() if site == node["site"] and name in node["name"])
 
     def await_wrong_schedule(self) -> None:
         cursors = 'hansard_node_worker_still_seconds{worker="backup-wrong"}'
-        wait("a schedule that has never worked is heard of", lambda: self.prometheus["all"].query(cursors))
+        wait("a schedule that has never succeeded appears in the metrics", lambda: self.prometheus["all"].query(cursors))
 
     def forget_wrong_schedule(self) -> None:
         self.process["wrong"].kill()
@@ -103,28 +106,30 @@ class Month(Watch):
         assert forget.child.wait() == 0, forget.log.read_text()
 
     def found(self) -> None:
-        """More nodes than voters, so that none has all shards; four of one name."""
+        """Starts the cluster. It has more nodes than a shard has voters, so no node has all shards. Four nodes share a
+        name.
+        """
         offices = self.offices
         wrong = self.process["wrong"]
         wrong.start(*WRONG_KEYS, patience_seconds="1")
-        wait("a schedule of backups misses the nodes", lambda: "cannot register the backup schedule" in wrong.log.read_text())
+        wait("a backup schedule cannot reach the nodes", lambda: "cannot register the backup schedule" in wrong.log.read_text())
         self.start(*NODES, *ROUTERS, "clamd")
         self.await_wrong_schedule()
         self.forget_wrong_schedule()
         for node in self.status()["nodes"]:
             if node["state"] == "NODE_STATE_STANDBY":
                 offices.run("cluster", "join", node["id"])
-        wait("all nodes have a share", lambda: all(5 <= node.get("voters", 0) <= 12 for node in self.status()["nodes"]))
+        wait("the voters are balanced across the nodes", lambda: all(5 <= node.get("voters", 0) <= 12 for node in self.status()["nodes"]))
         self.rooms = [offices.create_room(f"room {number}") for number in range(12)]
         self.start("scan", "search", "digest")
         indexed = "count(hansard_node_search_behind_seconds < 5)"
-        wait("the index is heard of", lambda: all(one.query(indexed) for one in self.prometheus.values()))
-        self.expect("nobody takes backups", of_all="NoBackups", maybe="NoBackups ShardLeaderChanges")
+        wait("the search index appears in the metrics", lambda: all(one.query(indexed) for one in self.prometheus.values()))
+        self.expect("no backup schedule runs", of_all="NoBackups", maybe="NoBackups ShardLeaderChanges")
         self.start("near", "far")
-        self.expect("all is well")
+        self.expect("no fault")
 
     def lose_services(self) -> None:
-        """What the cluster needs beside itself; one of two backups; and a third one that never works."""
+        """Stops the external services and one of two backup schedules, and adds a third schedule that never works."""
         offices, folder = self.offices, self.folder
         self.mail.is_away = True
         for name in ("clamd", "search", "far"):
@@ -132,7 +137,7 @@ class Month(Watch):
         self.process["wrong"].start(*WRONG_KEYS)
         self.await_wrong_schedule()
         for room in self.rooms:
-            offices.say(room, "This is in one backup alone.")
+            offices.say(room, "This is in only one backup.")
         (folder / "note.txt").write_text("A note.")
         offices.run("send", self.rooms[0], "a file", "--file", f"{folder}/note.txt")
         directory = offices.run("token", "create", "directory", "--scope", "provision")
@@ -141,7 +146,7 @@ class Month(Watch):
         offices.run("room", "invite", self.rooms[0], "cid", "--known")
         offices.say(self.rooms[0], "This waits for Cid.")
         self.expect(
-            "scanner, search, mail server and two backups are away",
+            "scanner, search, mail server and two backup schedules are down",
             "SearchBehind",
             "ScannerAway FilesWait DigestsNotSent WorkerStandsStill BackupsStopped",
             maybe="WorkerStandsStill BackupsStopped",
@@ -151,18 +156,18 @@ class Month(Watch):
             alerts = self.prometheus["all"].query('ALERTS{alertname="HansardBackupsStopped"}')
             return {alert["metric"]["worker"] for alert in alerts}
 
-        wait("these backups are named", lambda: stopped() == {"backup-far", "backup-wrong"}, lambda: str(stopped()))
+        wait("the alerts name these schedules", lambda: stopped() == {"backup-far", "backup-wrong"}, lambda: str(stopped()))
         self.mail.is_away = False
         self.forget_wrong_schedule()
         self.start("clamd", "search", "far", "scan")
-        self.expect("they are back")
-        # What follows needs none of them, and a small machine has enough to do.
+        self.expect("the services are back")
+        # Later steps need none of these processes, so stop them to reduce the load on a small machine.
         for name in ("near", "far", "search", "digest", "scan", "clamd"):
             self.process[name].kill()
         self.passed_over |= {"WorkerStandsStill", "BackupsStopped", "SearchBehind", "NoBackups"}
 
     def abuse(self) -> None:
-        """A flood, the same link to many, a store of files that fails, and a router that is set up badly."""
+        """Causes a message flood, link spam, a failing file store and a misconfigured router."""
         offices, folder, router = self.offices, self.folder, self.process["denver-router"]
         short_lived = (
             "openssl req -x509 -key router.key -CA ca.crt -CAkey ca.key -days 1 -out short.crt -subj /CN=router"
@@ -191,7 +196,7 @@ class Month(Watch):
                 connection.sendall(b"GET /v1/sign-in HTTP/1.1\r\nHost: localhost\r\n\r\n")
                 connection.recv(4_096)
             self.expect(
-                "a flood, a stolen account, no store of files, and a router that is set up badly",
+                "a flood, a stolen account, no file store, and a misconfigured router",
                 "AccountFloods AccountStopped CertificateEnds CertificateEndsSoon DescriptorsShort DirectoryNotRead",
                 "FileStoreAway",
                 CertificateEnds="denver-router",
@@ -204,21 +209,23 @@ class Month(Watch):
         offices.run("operator", "release", "bob")
 
     def lose_the_provider(self) -> None:
-        """Denver's router starts again and again: with a wrong issuer, and ever later in the provider's outage."""
+        """Restarts Denver's router repeatedly: with a wrong issuer, and then at later and later times in a provider
+        outage.
+        """
         offices, router = self.offices, self.process["denver-router"]
         come = functools.partial(offices.call, "RoomService/ListRooms", router="denver-router")
         router.start(issuer=f"{offices.provider.url}/")
         coming = self.keep_doing(come, 0.1)
-        self.expect("one slash too many", "IssuerWrong SignInsRefused", maybe="Restarts")
-        assert router.is_ready(), "tokens that are refused make no router unready"
+        self.expect("the issuer has a trailing slash", "IssuerWrong SignInsRefused", maybe="Restarts")
+        assert router.is_ready(), "refused tokens must not make a router unready"
         coming.set()
         offices.provider.is_away = True
         router.start(*clock_ahead(19 * 3_600))
-        wait("a router that starts while the provider is away admits people", lambda: not refused(come))
-        self.expect("the provider has been away for 19 hours", "KeysEnd", maybe="KeysNotFetched Restarts")
+        wait("a router that starts during the provider's outage accepts users", lambda: not refused(come))
+        self.expect("the provider has been down for 19 hours", "KeysEnd", maybe="KeysNotFetched Restarts")
         router.start(*clock_ahead(25 * 3_600))
         coming = self.keep_doing(come, 0.2)
-        self.expect("and for 25", "KeysEnd KeysNotFetched NoKeys", maybe="SignInsRefused Restarts")
+        self.expect("the provider has been down for 25 hours", "KeysEnd KeysNotFetched NoKeys", maybe="SignInsRefused Restarts")
         coming.set()
         offices.provider.is_away = False
         self.start("denver-router")
@@ -226,7 +233,7 @@ class Month(Watch):
         self.passed_over.add("Restarts")
 
     def sicken_nodes(self) -> None:
-        """A disk that is nearly full, a wrong clock, a node that nobody scrapes, and a shard that is handed around."""
+        """Causes a nearly full disk, a wrong clock, an unscraped node and repeated leader changes."""
         used = subprocess.run(["du", "-sm", self.folder / "london"], capture_output=True, text=True, check=True).stdout
         subprocess.run(
             ["mount", "-o", f"remount,size={int(used.split()[0]) + 400}m", self.folder / "london"], check=True
@@ -237,7 +244,7 @@ class Month(Watch):
         heirs = itertools.cycle(meta["voters"])
         handing = self.keep_doing(lambda: self.offices.run("cluster", "transfer", "meta", next(heirs)), 1)
         self.expect(
-            "sick nodes",
+            "unhealthy nodes",
             of_all="NodeNotAccepting ClockOff NodesNotWatched ShardLeaderChanges",
             maybe="ShardLeaderChanges",
             NodeNotAccepting="london",
@@ -249,8 +256,8 @@ class Month(Watch):
         self.start("boston-second")
 
     def lose_processes(self) -> None:
-        """One after the other, until nothing is left."""
-        # A lease without shards moves no replica, and is over soon after Denver's node is the last one.
+        """Kills one process after another, until none is left."""
+        # An office without shards moves no replicas. Its short lease expires soon after only Denver's node is left.
         asked = self.offices.call("ClusterService/SetOffice", requestId=os.urandom(16).hex(), office=DENVER)
         self.offices.tokens["cid"] = self.offices.issue("cid", "--role", "operator")
         self.offices.call("AccountService/ConfirmAct", "cid", requestId=os.urandom(16).hex(), id=asked["act"]["id"])
@@ -271,7 +278,7 @@ class Month(Watch):
         second = next(filter(stops_shards_but_not_meta, ("boston", "boston-second", "london")))
         self.process[second].kill()
         self.expect(
-            "two are",
+            "two nodes are dead",
             "NodeDown ShardsNotLed",
             "ShardWithoutLeader UpstreamFailures",
             maybe="ShardWithoutLeader ReplicaBehind NotReady",
@@ -299,8 +306,8 @@ def main(hansard: str, prometheus: str, scanners: str) -> None:
         month.lose_processes()
     rules = all_alerts()
     if untried := rules - month.seen - NIGHTLY:
-        sys.exit(f"alerts_test.py: cause the faults of {', '.join(sorted(untried))}, here or in alerts_nightly_test.py")
-    print(f"alerts: {len(month.seen)} of {len(rules)} were seen firing over real processes, and silent without a fault")
+        sys.exit(f"alerts_test.py: add steps that trigger {', '.join(sorted(untried))}, here or in alerts_nightly_test.py")
+    print(f"alerts: {len(month.seen)} of {len(rules)} fired on real faults, and were silent otherwise")
 
 
 if __name__ == "__main__":

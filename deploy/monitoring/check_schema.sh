@@ -1,5 +1,5 @@
 #!/bin/sh
-# Checks dashboards against the types of @grafana/schema: deploy/monitoring/check_schema.sh DASHBOARD...
+# Checks dashboards against the types of @grafana/schema. Usage: deploy/monitoring/check_schema.sh DASHBOARD...
 set -eu
 
 folder=$("$(dirname "$0")/../../scripts/tools.sh" grafana)

@@ -1,14 +1,14 @@
-"""The Grafana dashboards as code: what is drawn, and by which queries. `render.py` writes their JSON."""
+"""Defines the Grafana dashboards: their panels and queries. `render.py` writes the JSON."""
 
 from __future__ import annotations
 
 import dataclasses
 
-# Who and where a process is, for metrics that have only its address. That may be the same in two offices, as may be names.
+# Adds a process's name and site to a metric that has only its address. Addresses and names can repeat across offices.
 WHO = "* on (cluster, instance) group_left (name, site) hansard_build_info"
 EACH = "cluster, instance, name, site"
 NAMED = "{{name}} in {{site}}"
-# What people call a shard. One that is not placed yet has no name.
+# Joins a shard's display name. A shard that is not placed yet has no name.
 SHARD = 'on (shard) group_left (name) max by (shard, name) (hansard_node_shard_name{name!="-"})'
 OF_SHARD = f"* {SHARD}"
 RATE = "$__rate_interval"
@@ -16,22 +16,21 @@ RATE = "$__rate_interval"
 
 @dataclasses.dataclass(frozen=True)
 class Panel:
-    """One question, and the queries that answer it: each with what its lines are called."""
+    """A dashboard panel. `queries` maps each legend format to its query."""
 
     title: str
     queries: dict[str, str]
     unit: str = "short"
     told: str = ""
-    # One number instead of lines over time.
+    # Shows a single number instead of a time series.
     stat: bool = False
-    # Numbers from which on they are yellow, and red; reversed where less is worse.
+    # The values from which the number is yellow, and red. They are in descending order if lower is worse.
     thresholds: tuple[float, float] | None = None
     width: int = 8
 
 
 @dataclasses.dataclass(frozen=True)
 class Dashboard:
-    """Rows of panels."""
 
     uid: str
     title: str
@@ -40,18 +39,18 @@ class Dashboard:
 
 
 def quantiles(metric: str, by: str) -> str:
-    """The time within which 99 of 100 were done, by who did it."""
+    """Returns a query for a histogram's 99th percentile, grouped by the labels in `by`."""
     steps = f"rate({metric}_bucket[{RATE}]) {WHO}"
     return f"histogram_quantile(0.99, sum by ({by}, le) ({steps}))"
 
 
 def by_site(metric: str) -> str:
-    """A sum for each site."""
+    """Returns a query that sums a metric for each site."""
     return f"sum by (site) ({metric} {WHO})"
 
 
 def by_name(metric: str) -> str:
-    """As it is, with the process's name."""
+    """Returns a query that adds the process's name and site to a metric."""
     return f"{metric} {WHO}"
 
 

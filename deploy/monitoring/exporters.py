@@ -1,6 +1,6 @@
-"""A stand-in for two exporters that need what a test does not have: a systemd that runs the machine, and a Kubernetes.
+"""A fake of two exporters that need systemd or Kubernetes, which the tests do not have.
 
-It runs the real commands as a unit or a CronJob would, and tells how they ended with the names and labels of
+It runs the real commands as a unit or a CronJob would, and reports the results with the metric names and labels of:
 - node_exporter's collector `systemd`: collector/systemd_linux.go in github.com/prometheus/node_exporter;
 - kube-state-metrics: cronjob-metrics.md in github.com/kubernetes/kube-state-metrics.
 """
@@ -18,14 +18,14 @@ UNIT_STATES = ("active", "activating", "deactivating", "inactive", "failed")
 
 
 def succeeds(process: Process) -> bool:
-    """Runs it to its end."""
+    """Runs the process, and returns whether it exited with status 0."""
     process.start()
     assert process.child
     return process.child.wait() == 0
 
 
 class Exporters:
-    """Serves their figures at `address`."""
+    """Serves the metrics of both exporters at `address`."""
 
     def __init__(self) -> None:
         self.figures: dict[str, int] = {}
@@ -46,7 +46,7 @@ class Exporters:
         self.address = f"127.0.0.1:{serve(http.server.ThreadingHTTPServer(('127.0.0.1', 0), Handler))}"
 
     def run_unit(self, name: str, process: Process) -> None:
-        """A unit of the type `oneshot` has a series for each state, of which one is 1."""
+        """Runs a `oneshot` unit. It has a series for each state, and the current state's value is 1."""
         now = "inactive" if succeeds(process) else "failed"
         series = f'node_systemd_unit_state{{name="{name}",type="oneshot",state='
         self.figures |= {f'{series}"{state}"}}': int(state == now) for state in UNIT_STATES}

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-# Promise faults-are-visible: Each panel of the dashboards shows something of a real cluster.
-"""Every panel of the dashboards shows something of a real cluster, and every alert rule can be evaluated on it.
+# Promise faults-are-visible: Every dashboard panel shows data from a real cluster.
+"""Tests that every dashboard panel shows data from a real cluster, and that every alert rule can be evaluated.
 
     deploy/monitoring/live_test.py HANSARD PROMETHEUS [--save FILE]
 
-Runs a cluster under load, kills a node and a router and brings them back, has some requests refused, and asks Prometheus for each
-panel's queries. `--save` keeps the series, to be drawn.
+Runs a cluster under load, kills and restarts a node and a router, and sends some requests that are refused. Then it
+runs each panel's queries in Prometheus. `--save` writes the series to a file for plotting.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ import time
 import dashboards
 from prometheus import RULES, Json, Prometheus, wait
 
-# Prometheus wants four scrapes within a rate's window.
+# Prometheus needs four scrapes within a rate's window.
 WINDOW = "5s"
 
 
 class Cluster:
-    """`hansard dev`, and what is done to it."""
+    """A cluster run by `hansard dev`."""
 
     def __init__(self, program: str, folder: pathlib.Path) -> None:
         self.program, self.data, self.ready_file = program, folder / "data", folder / "ready.json"
@@ -36,27 +36,27 @@ class Cluster:
         command += ["--ready-file", str(self.ready_file), "--exit-with-parent"]
         with open(folder / "dev.log", "wb") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
-        wait("the cluster serves", self.ready_file.exists)
+        wait("the cluster is ready", self.ready_file.exists)
         self.ready: Json = json.loads(self.ready_file.read_text(encoding="utf-8"))
 
     def run(self, who: str, *command: str) -> subprocess.CompletedProcess[bytes]:
-        """A command as a person."""
+        """Runs a command as a user."""
         token = self.ready["tokens"].get(who, who)
         given = {**os.environ, "HANSARD_ROUTER": self.ready["routers"][0]["grpc"], "HANSARD_TOKEN": token}
         return subprocess.run([self.program, *command], env=given, capture_output=True, check=False)
 
     def dev(self, *command: str) -> None:
-        """`hansard dev …`."""
+        """Runs `hansard dev …` on this cluster."""
         subprocess.run([self.program, "dev", *command, "--data", str(self.data)], check=True, capture_output=True)
 
     def stop(self) -> None:
-        """Ends it with all its processes."""
+        """Stops the cluster and all its processes."""
         self.process.terminate()
         self.process.wait()
 
 
 def live(cluster: Cluster) -> None:
-    """Load and faults, as many as leave a trace in each panel."""
+    """Generates enough load and faults to put data in every panel."""
     load = [cluster.program, "load", "append", "--ready-file", str(cluster.ready_file), "--seconds", "25", "--rate", "300"]
     talk = subprocess.Popen(load, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     cluster.run("bob", "cluster", "join", "1")
@@ -72,7 +72,7 @@ def live(cluster: Cluster) -> None:
 
 
 def check(prometheus: Prometheus, begun: float) -> tuple[list[str], Json]:
-    """What is missing, and what was found."""
+    """Returns the problems, and the series of each query."""
     missing, found = [], {}
     for dashboard in dashboards.ALL:
         for panel in (panel for row in dashboard.rows.values() for panel in row):
@@ -105,7 +105,7 @@ def main(hansard: str, prometheus: str, save: str | None = None) -> int:
             pathlib.Path(save).write_text(json.dumps(found), encoding="utf-8")
     print("\n".join(missing), end="\n" if missing else "", file=sys.stderr)
     if not missing:
-        print(f"dashboards: {len(found)} queries show a cluster under faults, and all alert rules can be evaluated")
+        print(f"dashboards: {len(found)} queries return data, and all alert rules can be evaluated")
     return int(bool(missing))
 
 

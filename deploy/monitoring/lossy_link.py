@@ -1,6 +1,6 @@
-"""Stands between a test's router and its node, with the certificates of both, and has an entry of a room's feed get lost.
+"""A proxy between a router and a node that drops one entry of a room's feed. It has the certificates of both.
 
-No network does that to a stream. It is what a router would see of a node with a bug.
+A network cannot drop part of a stream, so this simulates a bug in the node.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import threading
 
 def speaking_as(role: str, side: ssl.Purpose, folder: pathlib.Path) -> ssl.SSLContext:
     context = ssl.create_default_context(side, cafile=folder / "ca.crt")
-    # The authority of make-secrets.sh need not have all the extensions that newer Pythons ask for.
+    # The CA from make-secrets.sh may lack extensions that newer Python versions require.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     context.load_cert_chain(folder / f"{role}.crt", folder / f"{role}.key")
     context.set_alpn_protocols(["h2"])
@@ -22,11 +22,11 @@ def speaking_as(role: str, side: ssl.Purpose, folder: pathlib.Path) -> ssl.SSLCo
 
 
 class LossyLink:
-    """Passes on to `node` what comes to `address`, as long as this process runs."""
+    """Forwards connections from `address` to `node` until this process exits."""
 
     def __init__(self, node: str, folder: pathlib.Path) -> None:
         self.node, self.as_router = node, speaking_as("router", ssl.Purpose.SERVER_AUTH, folder)
-        # The id of a room, and the text of the entry that is to be lost; None again once it is.
+        # The room id and the text of the entry to drop. Reset to None once the entry is dropped.
         self.to_lose: tuple[bytes, bytes] | None = None
         loop, as_node = asyncio.new_event_loop(), speaking_as("node", ssl.Purpose.CLIENT_AUTH, folder)
         server = loop.run_until_complete(asyncio.start_server(self.link, "127.0.0.1", 0, ssl=as_node))
@@ -48,7 +48,9 @@ class LossyLink:
                 await writer.drain()
 
     def lose(self, came: bytes) -> bytes:
-        """The feed with that entry names a room that nobody follows. So all lengths stay, and no frame has to be parsed."""
+        """Drops the entry by changing its room id to one without followers. Lengths stay the same, so frames need no
+        parsing.
+        """
         if not self.to_lose or not all(part in came for part in self.to_lose):
             return came
         room, self.to_lose = self.to_lose[0], None

@@ -1,4 +1,4 @@
-"""The services beside a cluster, for tests that take them away: an identity provider, a mail server and clamd."""
+"""External services that tests can make unavailable: an identity provider, a mail server and clamd."""
 
 from __future__ import annotations
 
@@ -13,19 +13,21 @@ import threading
 import time
 import typing
 
-# The EICAR test file, backwards, so that no scanner calls this source a virus.
+# The EICAR test file, reversed so that scanners do not flag this source file.
 HARMLESS_VIRUS = b"*H+H$!ELIF-TSET-SURIVITNA-DRADNATS-RACIE$}7)CC7)^P(45XZP\\4[PA@%P!O5X"[::-1]
 
 
 def serve(server: socketserver.ThreadingTCPServer | http.server.ThreadingHTTPServer) -> int:
-    """Serves as long as this process runs; returns the port."""
+    """Serves requests until this process exits. Returns the port."""
     server.daemon_threads = True
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return server.server_address[1]
 
 
 class Provider:
-    """Tells its name and its keys, unless it is away. It refuses all else, as a bucket does whose keys are wrong."""
+    """Serves the issuer and its keys, unless `is_down`. Other requests get a 403, so it also acts as a bucket that
+    rejects the credentials.
+    """
 
     def __init__(self, keys: str) -> None:
         self.is_away = False
@@ -49,7 +51,7 @@ class Provider:
 
 
 class MailServer:
-    """Takes letters, unless it is away."""
+    """Accepts e-mails, unless `is_down`."""
 
     def __init__(self) -> None:
         self.is_away = False
@@ -62,7 +64,7 @@ class MailServer:
                 self.wfile.write(b"220 mail\r\n")
                 for line in self.rfile:
                     if line.startswith(b"DATA"):
-                        self.wfile.write(b"354 go on\r\n")
+                        self.wfile.write(b"354 continue\r\n")
                         while self.rfile.readline() not in (b".\r\n", b""):
                             pass
                     self.wfile.write(b"250 well\r\n")
@@ -71,7 +73,7 @@ class MailServer:
 
 
 def configure_clamd(folder: pathlib.Path) -> pathlib.Path:
-    """The settings of a clamd that knows the test file, and listens on `clamd.sock` in this folder."""
+    """Writes the settings of a clamd that detects the test file and listens on `clamd.sock` in this folder."""
     (folder / "signatures").mkdir()
     (folder / "signatures/test.ndb").write_text(f"Eicar-Test-Signature:0:0:{HARMLESS_VIRUS.hex()}\n")
     settings = folder / "clamd.conf"
@@ -83,7 +85,9 @@ def configure_clamd(folder: pathlib.Path) -> pathlib.Path:
 
 
 def publish_signatures(folder: pathlib.Path, version: int, age_seconds: int) -> None:
-    """Gives that clamd the daily signatures, by whose date it tells its age, in ClamAV's container that nobody has signed."""
+    """Writes clamd's daily signatures in ClamAV's unsigned container format. clamd reports their date as its database
+    age.
+    """
     built = int(time.time()) - age_seconds
     date = time.strftime("%d %b %Y %H-%M +0000", time.gmtime(built))
     header = f"ClamAV-VDB:{date}:{version}:1:1:X:X:test:{built}"

@@ -1,4 +1,6 @@
-"""A company's processes on one machine: by default five nodes in four offices, named as Kubernetes names pods, and two routers."""
+"""Runs a cluster on one machine. By default it has two routers, and five nodes in four offices, named like Kubernetes
+pods.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +16,7 @@ import urllib.request
 from neighbours import Provider, configure_clamd
 from prometheus import Json, free_port, wait
 
-# What tests call each node, its office, and what it calls itself. The first three found the cluster.
+# Maps each node's alias in the tests to its office and its name. The first three are the initial nodes.
 NODES = {
     "boston": ("boston", "hansard-node-0"),
     "denver": ("denver", "hansard-node-0"),
@@ -30,14 +32,14 @@ def address() -> str:
 
 
 def clock_ahead(seconds: int) -> list[str]:
-    """What starts a program whose clock is wrong."""
+    """Returns a command prefix that runs a program with its clock ahead."""
     library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
     return ["env", f"LD_PRELOAD={library}", f"FAKETIME=+{seconds}", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
 
 
 @dataclasses.dataclass
 class Process:
-    """A program, and the settings that it gets in its environment."""
+    """A command, and the settings that it receives as environment variables."""
 
     command: list[str]
     log: pathlib.Path
@@ -45,7 +47,7 @@ class Process:
     child: subprocess.Popen[bytes] | None = None
 
     def start(self, *wrapper: str, **changed: str) -> None:
-        """Starts it anew: through the command `wrapper`, and with other settings for this one run."""
+        """Starts or restarts the process through the command `wrapper`. `overrides` are settings for this run only."""
         self.kill()
         settings = {f"HANSARD_{name.upper()}": value for name, value in (self.settings | changed).items()}
         with open(self.log, "ab") as log:
@@ -62,7 +64,7 @@ class Process:
 
 
 class Offices:
-    """Nothing is started yet."""
+    """The cluster's processes. The constructor configures them, but does not start them."""
 
     def __init__(
         self,
@@ -107,7 +109,7 @@ class Offices:
         return self.add(called, ["worker", *arguments], nodes=self.seeds, **self.certificate("worker"), **settings)
 
     def add_scanner(self, scanners: str) -> None:
-        """The processes `clamd`, of the folder that `scripts/tools.sh scanners` names, and `scan`, the worker that asks it."""
+        """Adds the process `clamd` and the worker `scan`. `scanners` is the output of `scripts/tools.sh scanners`."""
         folder = self.folder
         clamd = ["env", f"LD_LIBRARY_PATH={scanners}/usr/lib/machine", f"{scanners}/usr/sbin/clamd", "-c"]
         self.processes["clamd"] = Process([*clamd, str(configure_clamd(folder))], folder / "clamd.log", {})
@@ -115,7 +117,7 @@ class Offices:
         self.add_worker("scan", ["scan"], metrics_listen=address(), **scan)
 
     def start(self, *names: str) -> None:
-        """Starts them anew, and waits until the nodes and routers among them are ready."""
+        """Starts or restarts these processes, and waits until the nodes and routers among them are ready."""
         for name in names:
             self.processes[name].start()
         self.await_ready(*set(names) & {*NODES, *ROUTERS})
@@ -131,18 +133,18 @@ class Offices:
         return done.stdout.strip()
 
     def issue(self, person: str, *more: str) -> str:
-        """A token of the provider's."""
+        """Issues a token signed with the provider's key."""
         signed = ["--key", f"{self.folder}/signing.key", "--issuer", self.provider.url]
         return self.output("token", "issue", "--subject", person, *signed, *more)
 
     def run(self, *arguments: str) -> str:
-        """A command of an operator in Boston."""
+        """Runs a command as an operator, through Boston's router."""
         router = f"http://{self.processes['boston-router'].settings['grpc_listen']}"
         given = {"HANSARD_ROUTER": router, "HANSARD_TOKEN": self.tokens["ann"]}
         return self.output(*arguments, env=os.environ | given)
 
     def post(self, path: str, body: Json, token: str, router: str = "boston-router") -> Json:
-        """Raises an `OSError` if it is refused."""
+        """Sends a JSON request. Raises `OSError` if it is refused."""
         url = f"http://{self.processes[router].settings['ws_listen']}{path}"
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
         with urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=20) as got:

@@ -23,7 +23,8 @@ given_ports: set[int] = set()
 
 
 def free_port() -> int:
-    """One that nobody listens on, and that was not given before to a process that has yet to start."""
+    """Returns an unused port. It never returns the same port twice, since the earlier process may not have started yet.
+    """
     while True:
         with socket.socket() as listener:
             listener.bind(("127.0.0.1", 0))
@@ -34,19 +35,19 @@ def free_port() -> int:
 
 
 def wait(what: str, done: typing.Callable[[], object], instead: typing.Callable[[], str] = str) -> None:
-    """Until it is so. If it never is, `instead` says what is."""
+    """Polls until `condition` is true. On timeout, exits with the text that `diagnostics` returns."""
     end = time.monotonic() + PATIENCE_SECONDS
     while True:
         with contextlib.suppress(OSError, ValueError):
             if done():
                 return
         if time.monotonic() > end:
-            sys.exit(f"{sys.argv[0]}: this has not come to pass within {PATIENCE_SECONDS} s: {what}\n{instead()}")
+            sys.exit(f"{sys.argv[0]}: timed out after {PATIENCE_SECONDS} s waiting until: {what}\n{instead()}")
         time.sleep(0.2)
 
 
 class Prometheus:
-    """It keeps all that it has in `folder`, which it makes."""
+    """A Prometheus process. It creates `folder` and stores all its files there."""
 
     def __init__(self, program: str, folder: pathlib.Path, targets: list[str], rules: str) -> None:
         folder.mkdir()
@@ -65,24 +66,23 @@ class Prometheus:
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
 
     def get(self, what: str, **asked: str) -> Json:
-        """An answer of its API."""
+        """Calls the HTTP API and returns the response's data."""
         with urllib.request.urlopen(f"{self.url}/{what}?{urllib.parse.urlencode(asked)}", timeout=30) as answer:
             return json.load(answer)["data"]
 
     def query(self, query: str) -> list[Json]:
-        """The series that it has now."""
+        """Runs an instant query."""
         return list(self.get("query", query=query)["result"])
 
     def series(self, query: str, begun: float) -> Json:
-        """What a panel draws: series with at least one number."""
+        """Runs a range query as a panel would. Returns the series that have at least one number."""
         found = self.get("query_range", query=query, start=str(begun), end=str(time.time()), step=str(SCRAPE_SECONDS))
         return [series for series in found["result"] if any(value != "NaN" for _, value in series["values"])]
 
     def alerts(self) -> list[Json]:
-        """Those that fire, and those that will if it goes on."""
+        """Returns the firing and pending alerts."""
         return list(self.get("alerts")["alerts"])
 
     def stop(self) -> None:
-        """Ends it."""
         self.process.terminate()
         self.process.wait()

@@ -1,4 +1,4 @@
-"""A company's directory for tests: Debian's slapd, with a folder and a port of its own."""
+"""An LDAP server for tests: Debian's slapd, with its own folder and port."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ ADMIN, PASSWORD = f"cn=admin,{BASE}", "a password"
 
 
 class Slapd:
-    """`place` is the folder that `scripts/tools.sh slapd` names. Nothing is started yet."""
+    """`install_dir` is the output of `scripts/tools.sh slapd`. The constructor does not start the server."""
 
     def __init__(self, place: str, folder: pathlib.Path) -> None:
         folder.mkdir()
@@ -25,17 +25,17 @@ class Slapd:
         modules = [f"modulepath {place}/usr/lib/ldap", "moduleload back_mdb", f"pidfile {folder}/pid"]
         database = ["database mdb", f"directory {folder}", f"suffix {BASE}", f"rootdn {ADMIN}", f'rootpw "{PASSWORD}"']
         (folder / "slapd.conf").write_text("\n".join([*schemas, *modules, *database, ""]))
-        # With a level of its log it stays in the foreground.
+        # A debug level keeps slapd in the foreground.
         command = [f"{place}/usr/sbin/slapd", "-d", "0", "-h", self.url, "-f", f"{folder}/slapd.conf"]
         self.process = Process([*self.unpacked, *command], folder / "log", {})
 
     def start(self) -> None:
         self.process.start()
         company = f"dn: {BASE}\nobjectClass: dcObject\nobjectClass: organization\no: Example\ndc: example\n"
-        wait("slapd answers", lambda: not refused(self.change, company), self.process.log.read_text)
+        wait("slapd responds", lambda: not refused(self.change, company), self.process.log.read_text)
 
     def settings(self) -> dict[str, str]:
-        """Those of a router that reads it."""
+        """Returns the settings with which a router reads this directory."""
         account = {"ldap_user": ADMIN, "ldap_password": PASSWORD}
         return {"ldap_urls": self.url, "ldap_plaintext": "true", "ldap_base": BASE, **account}
 

@@ -1,4 +1,4 @@
-"""What both tests of alerts share: the shipped rules made quick, waiting for exactly some alerts, and who causes which."""
+"""Code shared by both alert tests: faster versions of the shipped rules, and waiting for an exact set of alerts."""
 
 from __future__ import annotations
 
@@ -10,28 +10,29 @@ import typing
 
 from prometheus import RULES, Prometheus, wait
 
-# alerts_nightly_test.py fails unless it has seen these firing, and alerts_test.py unless it has seen all others.
+# alerts_nightly_test.py must see these alerts fire, and alerts_test.py must see all others.
 NIGHTLY = {
     *("FsyncSlow", "LogQueueLong", "ApplyBehind", "ReplicaStuck", "CheckpointsBehind", "DiskFillsUp"),
     *("NoBackupsForADay", "BackupMissing", "BackupDrillMissing", "UnitFailed"),
     *("FeedHoles", "ReleasesMixed", "ClocksNotBelieved", "SignaturesOld", "LeaversHeld"),
 }
-# What tells of the machine, which other tests use, too.
+# Alerts that depend on the machine's disk, which other tests share.
 OF_THE_MACHINE = {"FsyncSlow", "DiskFillsUp"}
 
 
 def all_alerts() -> set[str]:
-    """The names of those that are shipped, without the `Hansard` that each begins with."""
+    """Returns the names of the shipped alerts, without the prefix `Hansard`."""
     return set(re.findall(r"- alert: Hansard(\w+)", RULES.read_text(encoding="utf-8")))
 
 
 def quick_rules(lower_bounds: dict[str, list[tuple[str, str]]]) -> str:
-    """The shipped rules, for a test that has minutes. `lower_bounds`: what it can't wait for, and what stands in its place."""
+    """Returns the shipped rules with their durations cut to seconds. `thresholds` lists further replacements by alert.
+    """
     head, *rules = RULES.read_text(encoding="utf-8").split("- alert: Hansard")
     for number, rule in enumerate(rules):
         name = rule.split()[0]
         for bound, lower in lower_bounds.get(name, []):
-            assert bound in rule, f"{name} has another bound than {bound} by now"
+            assert bound in rule, f"{name} no longer has the threshold {bound}"
             rule = rule.replace(bound, lower)
         window = {"Restarts": "[30m]", "ShardLeaderChanges": "[25s]"}.get(name, "[10s]")
         rule = re.sub(r"\[\d+[mh]\]", window, rule).replace("[7d:1h]", "[10m:1s]")
@@ -48,7 +49,7 @@ def refused(action: typing.Callable[..., object], *arguments: object, **named: o
 
 
 class Watch:
-    """Prometheuses, each by what it sees, and the alerts that have fired in them when they should."""
+    """Watches Prometheus servers, keyed by what they scrape, and records the expected alerts that have fired."""
 
     def __init__(self, running: contextlib.ExitStack, prometheus: dict[str, Prometheus]) -> None:
         self.prometheus, self.begun = prometheus, time.monotonic()
@@ -59,8 +60,10 @@ class Watch:
         running.callback(self.is_over.set)
 
     def await_alerts(self, step: str, wanted: dict[str, set[str]], maybe: str, texts: dict[str, str]) -> None:
-        """Waits until each Prometheus has fired what is wanted of it, and no other alert is even pending. `maybe` may come
-        with the fault. `texts`: what an alert's summary has."""
+        """Waits until each Prometheus has fired its `expected` alerts, and no other alert is firing or pending.
+
+        `tolerated` alerts are ignored. `summaries` maps an alert to text that its summary must contain.
+        """
         passed_over = self.passed_over | set(maybe.split())
         silent = {sees: set(names) for sees, names in wanted.items()}
         others: list[str] = []
@@ -86,7 +89,7 @@ class Watch:
         print(f"{time.monotonic() - self.begun:4.0f} s  {step}: {outcome}", flush=True)
 
     def keep_doing(self, action: typing.Callable[[], object], pause: float) -> threading.Event:
-        """Does it again and again, be it refused or not, until the event is set."""
+        """Repeats an action in a thread, ignoring refusals, until the returned event is set."""
         is_done = threading.Event()
 
         def repeat() -> None:

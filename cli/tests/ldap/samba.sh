@@ -6,7 +6,7 @@ set -eu
 
 # On Debian, an ordinary user's PATH does not include the server's folder.
 PATH=$PATH:/usr/sbin
-apart='--mount --net'
-[ "$(id -u)" = 0 ] || apart="--user --map-root-user $apart"
+namespaces='--mount --net'
+[ "$(id -u)" = 0 ] || namespaces="--user --map-root-user $namespaces"
 # shellcheck disable=SC2016,SC2086
-exec unshare $apart sh -c 'mount -t overlay overlay -o "lowerdir=$0/usr:/usr" /usr && exec "$@"' "$@"
+exec unshare $namespaces sh -c 'mount -t overlay overlay -o "lowerdir=$0/usr:/usr" /usr && exec "$@"' "$@"

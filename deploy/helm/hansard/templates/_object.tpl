@@ -4,13 +4,13 @@
 {{- $kind := $object.kind }}{{ $name := $object.metadata.name }}{{ $spec := $object.spec | default dict }}
 {{- if ne $kind "PriorityClass" }}{{ $_ := set $object.metadata "namespace" $root.Release.Namespace }}{{ end }}
 {{- $part := get (dict "node" "nodes" "router" "routers") (index $object.metadata.labels "app.kubernetes.io/component" | default "") | default "workers" }}
-{{- $own := index $values $part }}
+{{- $section := index $values $part }}
 {{- if eq $kind "ConfigMap" }}
   {{- include "hansard.data" (list $root $object) }}
 {{- else if has $kind (list "Deployment" "StatefulSet") }}
   {{- if ne $part "workers" }}
-    {{- $_ := set $spec "replicas" $own.replicas }}
-    {{- if get $own "maxReplicas" }}{{ $_ := unset $spec "replicas" }}{{ end }}
+    {{- $_ := set $spec "replicas" $section.replicas }}
+    {{- if get $section "maxReplicas" }}{{ $_ := unset $spec "replicas" }}{{ end }}
     {{- $_ := set $spec.template.metadata.annotations "checksum/settings" (include "hansard.settings" (list $root $part) | sha256sum) }}
   {{- end }}
   {{- /* A worker reads its ConfigMap only at startup, so a change of its values must replace its pod. */}}
@@ -18,16 +18,16 @@
     {{- $_ := merge $spec.template.metadata (dict "annotations" (dict "checksum/settings" (toJson . | sha256sum))) }}
   {{- end }}
   {{- include "hansard.pod" (list $root $part $spec.template.spec) }}
-  {{- range $spec.volumeClaimTemplates }}{{ include "hansard.claim" (list .spec $own) }}{{ end }}
+  {{- range $spec.volumeClaimTemplates }}{{ include "hansard.claim" (list .spec $section) }}{{ end }}
 {{- else if eq $kind "CronJob" }}
   {{- include "hansard.pod" (list $root $part $spec.jobTemplate.spec.template.spec) }}
 {{- else if eq $kind "PersistentVolumeClaim" }}
   {{- include "hansard.claim" (list $spec $values.search) }}
 {{- else if eq $kind "HorizontalPodAutoscaler" }}
-  {{- $_ := set $spec "minReplicas" $own.replicas }}{{ $_ := set $spec "maxReplicas" $own.maxReplicas }}
+  {{- $_ := set $spec "minReplicas" $section.replicas }}{{ $_ := set $spec "maxReplicas" $section.maxReplicas }}
 {{- else if and (eq $kind "Service") (eq $name "hansard-router") }}
-  {{- $_ := set $object.metadata "annotations" $own.service.annotations }}
-  {{- range $key, $value := omit $own.service "annotations" }}{{ if $value }}{{ $_ := set $spec $key $value }}{{ end }}{{ end }}
+  {{- $_ := set $object.metadata "annotations" $section.service.annotations }}
+  {{- range $key, $value := omit $section.service "annotations" }}{{ if $value }}{{ $_ := set $spec $key $value }}{{ end }}{{ end }}
 {{- else if and (eq $kind "NetworkPolicy") (eq $name "hansard-router") }}
   {{- range (first $spec.ingress).from }}{{ $_ := set .namespaceSelector.matchLabels "kubernetes.io/metadata.name" $values.ingressNamespace }}{{ end }}
 {{- else if eq $kind "Gateway" }}
@@ -47,24 +47,24 @@
 
 {{/* Sets a pod's scheduling, image and extras. Arguments: the root context, the values section and the pod spec. */}}
 {{- define "hansard.pod" }}
-{{- $values := (index . 0).Values }}{{ $part := index . 1 }}{{ $own := index $values $part }}{{ $pod := index . 2 }}
+{{- $values := (index . 0).Values }}{{ $part := index . 1 }}{{ $section := index $values $part }}{{ $pod := index . 2 }}
 {{- range $pod.containers }}{{ if hasPrefix "hansard" .image }}{{ $_ := set . "image" $values.image }}{{ end }}{{ end }}
 {{- with $values.imagePullSecrets }}{{ $_ := set $pod "imagePullSecrets" . }}{{ end }}
-{{- range $key := list "nodeSelector" "tolerations" "affinity" }}{{ with index $own $key }}{{ $_ := set $pod $key . }}{{ end }}{{ end }}
+{{- range $key := list "nodeSelector" "tolerations" "affinity" }}{{ with index $section $key }}{{ $_ := set $pod $key . }}{{ end }}{{ end }}
 {{- if ne $part "workers" }}
-  {{- $container := first $pod.containers }}{{ $_ := set $container "resources" $own.resources }}
-  {{- $said := fromYaml (include "hansard.settings" .) }}
-  {{- range $own.extraEnv }}{{ $_ := set $said .name "" }}{{ end }}
+  {{- $container := first $pod.containers }}{{ $_ := set $container "resources" $section.resources }}
+  {{- $settings := fromYaml (include "hansard.settings" .) }}
+  {{- range $section.extraEnv }}{{ $_ := set $settings .name "" }}{{ end }}
   {{- $hidden := list }}
   {{- if eq $part "routers" }}
-    {{- $keys := hasKey $said "HANSARD_JWKS" | ternary $said.HANSARD_JWKS "/etc/hansard/jwks/jwks.json" }}
+    {{- $keys := hasKey $settings "HANSARD_JWKS" | ternary $settings.HANSARD_JWKS "/etc/hansard/jwks/jwks.json" }}
     {{- if not (hasPrefix "/etc/hansard/jwks/" $keys) }}{{ $hidden = list "jwks" }}{{ end }}
   {{- end }}
-  {{- $env := $own.extraEnv }}
+  {{- $env := $section.extraEnv }}
   {{- /* HANSARD_NAME stays first, because a variable can refer only to earlier ones. */}}
-  {{- range $container.env }}{{ if not (hasKey $said .name) }}{{ $env = eq .name "HANSARD_NAME" | ternary (prepend $env .) (append $env .) }}{{ end }}{{ end }}
+  {{- range $container.env }}{{ if not (hasKey $settings .name) }}{{ $env = eq .name "HANSARD_NAME" | ternary (prepend $env .) (append $env .) }}{{ end }}{{ end }}
   {{- $_ := set $container "env" $env }}
-  {{- $mounts := $own.extraVolumeMounts }}{{ $volumes := $own.extraVolumes }}
+  {{- $mounts := $section.extraVolumeMounts }}{{ $volumes := $section.extraVolumes }}
   {{- range $container.volumeMounts }}{{ if not (has .name $hidden) }}{{ $mounts = append $mounts . }}{{ end }}{{ end }}
   {{- range $pod.volumes }}{{ if not (has .name $hidden) }}{{ $volumes = append $volumes . }}{{ end }}{{ end }}
   {{- if eq $part "routers" }}
@@ -82,9 +82,9 @@
 
 {{/* Sets a volume claim's size and storage class. */}}
 {{- define "hansard.claim" }}
-{{- $spec := index . 0 }}{{ $own := index . 1 }}
-{{- $_ := set $spec.resources.requests "storage" $own.storage }}
-{{- with $own.storageClass }}{{ $_ := set $spec "storageClassName" . }}{{ end }}
+{{- $spec := index . 0 }}{{ $section := index . 1 }}
+{{- $_ := set $spec.resources.requests "storage" $section.storage }}
+{{- with $section.storageClass }}{{ $_ := set $spec "storageClassName" . }}{{ end }}
 {{- end }}
 
 {{/* Sets a ConfigMap's data. */}}
@@ -96,8 +96,8 @@
 {{- else if eq $name "hansard-scan" }}{{ $_ := set $object.data "HANSARD_FILES" $values.antivirus.files }}
   {{- if $object.data.HANSARD_SCANNER }}{{ $_ := set $object.data "HANSARD_SCANNER" $values.antivirus.scanner }}{{ end }}
 {{- else if has $name (list "hansard-digest" "hansard-push") }}
-  {{- $said := dict "HANSARD_NODES" $object.data.HANSARD_NODES }}
-  {{- range $key, $value := (index $values (trimPrefix "hansard-" $name)).settings }}{{ $_ := set $said $key (include "hansard.text" $value) }}{{ end }}
-  {{- $_ := set $object "data" $said }}
+  {{- $settings := dict "HANSARD_NODES" $object.data.HANSARD_NODES }}
+  {{- range $key, $value := (index $values (trimPrefix "hansard-" $name)).settings }}{{ $_ := set $settings $key (include "hansard.text" $value) }}{{ end }}
+  {{- $_ := set $object "data" $settings }}
 {{- end }}
 {{- end }}

@@ -5,28 +5,28 @@
 
 {{/* Returns the explicit and derived settings as a map. Arguments: the root context, and `nodes` or `routers`. */}}
 {{- define "hansard.settings" }}
-{{- $values := (index . 0).Values }}{{ $part := index . 1 }}{{ $said := dict }}
+{{- $values := (index . 0).Values }}{{ $part := index . 1 }}{{ $settings := dict }}
 {{- range $key, $value := (index $values $part).settings }}
   {{- $refused := get (fromYaml (include "hansard.fixed" $part)) $key }}
   {{- if $refused }}{{ fail (printf "%s.settings.%s cannot be set: %s" $part $key $refused) }}{{ end }}
-  {{- $_ := set $said $key (include "hansard.text" $value) }}
+  {{- $_ := set $settings $key (include "hansard.text" $value) }}
 {{- end }}
 {{- if eq $part "routers" }}
   {{- with $values.antivirus.files }}
-    {{- if ne . (get $said "HANSARD_FILES" | default .) }}{{ fail "routers.settings.HANSARD_FILES differs from antivirus.files: routers and workers must share a store, so set only antivirus.files" }}{{ end }}
-    {{- $_ := set $said "HANSARD_FILES" . }}
+    {{- if ne . (get $settings "HANSARD_FILES" | default .) }}{{ fail "routers.settings.HANSARD_FILES differs from antivirus.files: routers and workers must share a store, so set only antivirus.files" }}{{ end }}
+    {{- $_ := set $settings "HANSARD_FILES" . }}
   {{- end }}
   {{- with $values.gateway.host | default $values.ingress.host }}
-    {{- if not (hasKey $said "HANSARD_PUBLIC_URL") }}{{ $_ := set $said "HANSARD_PUBLIC_URL" (printf "https://%s" .) }}{{ end }}
+    {{- if not (hasKey $settings "HANSARD_PUBLIC_URL") }}{{ $_ := set $settings "HANSARD_PUBLIC_URL" (printf "https://%s" .) }}{{ end }}
   {{- end }}
   {{- /* No JWKS is needed with OIDC, which discovers the keys, or with only LDAP or passwords (the issuer is empty or the example). */}}
-  {{- $alone := and (or $said.HANSARD_LDAP_URLS (eq (get $said "HANSARD_PASSWORDS") "true")) (has (get $said "HANSARD_ISSUER") (list "" "https://login.example.com")) }}
-  {{- if and (not (hasKey $said "HANSARD_JWKS")) (or $said.HANSARD_OIDC_CLIENT_ID $alone) }}
-    {{- $_ := set $said "HANSARD_JWKS" "" }}
-    {{- if not $said.HANSARD_OIDC_CLIENT_ID }}{{ $_ := set $said "HANSARD_ISSUER" "" }}{{ end }}
+  {{- $noIssuer := and (or $settings.HANSARD_LDAP_URLS (eq (get $settings "HANSARD_PASSWORDS") "true")) (has (get $settings "HANSARD_ISSUER") (list "" "https://login.example.com")) }}
+  {{- if and (not (hasKey $settings "HANSARD_JWKS")) (or $settings.HANSARD_OIDC_CLIENT_ID $noIssuer) }}
+    {{- $_ := set $settings "HANSARD_JWKS" "" }}
+    {{- if not $settings.HANSARD_OIDC_CLIENT_ID }}{{ $_ := set $settings "HANSARD_ISSUER" "" }}{{ end }}
   {{- end }}
 {{- end }}
-{{- toYaml $said }}
+{{- toYaml $settings }}
 {{- end }}
 
 {{/* Settings that cannot be overridden, each with the reason. */}}
