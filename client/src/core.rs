@@ -80,7 +80,7 @@ pub(crate) struct Core {
     pub(crate) calls: Semaphore,
     /// Wakes the driver when the client is closed, and when it should watch the session closely.
     pub(crate) attention: Notify,
-    /// Wakes [`Self::keep_deadlines`] when the client is closed, or when a new request has an earlier deadline.
+    /// Wakes [`Self::enforce_deadlines`] when the client is closed, or when a new request has an earlier deadline.
     deadlines: Notify,
     pub(crate) signals: broadcast::Sender<connect_response::Frame>,
     /// The nonce of the newest pong.

@@ -130,7 +130,7 @@ pub(crate) struct Follows {
 }
 
 impl Follows {
-    /// Adds a follow. [`Self::ask`] or the next hello frame requests it from the server.
+    /// Adds a follow. [`Self::request`] or the next hello frame requests it from the server.
     pub(crate) fn add(
         &mut self,
         room: &str,

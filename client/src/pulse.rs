@@ -46,7 +46,7 @@ impl Pulse {
         Self { interval, heard: now, ping_at: now + interval, pinged: None }
     }
 
-    /// Returns when to call [`Self::beat`] next. `watched` is true while requests are pending.
+    /// Returns when to call [`Self::tick`] next. `watched` is true while requests are pending.
     pub(crate) fn wake_at(&self, watched: bool) -> Instant {
         if !watched {
             return self.ping_at;

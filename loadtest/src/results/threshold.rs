@@ -22,7 +22,7 @@ const OF_THE_RUN: &str = "errors.rate, errors.count, refusals.rate, refusals.cou
 #[serde(try_from = "String", into = "String")]
 pub struct Threshold {
     text: String,
-    figure: Figure,
+    metric: Figure,
     comparison: Comparison,
     limit: f64,
     phase: Option<String>,
@@ -182,7 +182,7 @@ impl Threshold {
 
     /// Evaluates the threshold. It fails if its metric was not measured.
     pub(super) fn check(&self, totals: &Totals, costs: &Costs) -> ThresholdVerdict {
-        let value = self.figure.value(totals, costs);
+        let value = self.metric.value(totals, costs);
         let passed = value.is_some_and(|value| match self.comparison {
             Comparison::Below => value < self.limit,
             Comparison::AtMost => value <= self.limit,
@@ -190,7 +190,7 @@ impl Threshold {
             Comparison::AtLeast => value >= self.limit,
             Comparison::Above => value > self.limit,
         });
-        let measured = value.map_or("not measured".to_owned(), |value| self.figure.unit().show(value));
+        let measured = value.map_or("not measured".to_owned(), |value| self.metric.unit().show(value));
         ThresholdVerdict { threshold: self.text.clone(), passed, value, limit: self.limit, measured }
     }
 
@@ -206,12 +206,12 @@ impl Threshold {
         ];
         let compared = signs.into_iter().find_map(|(sign, comparison)| Some((comparison, rest.strip_prefix(sign)?)));
         let (comparison, limit) = compared.ok_or("compare with <, <=, ==, >= or >")?;
-        let figure = Figure::parse(name.trim())?;
+        let metric = Figure::parse(name.trim())?;
         if phase.is_some() && name.starts_with("cost.") {
             return Err("costs apply to the entire run; remove the phase".to_owned());
         }
-        let limit = figure.unit().parse(limit.trim())?;
-        Ok(Self { text: text.to_owned(), figure, comparison, limit, phase: phase.map(|name| name.trim().to_owned()) })
+        let limit = metric.unit().parse(limit.trim())?;
+        Ok(Self { text: text.to_owned(), metric, comparison, limit, phase: phase.map(|name| name.trim().to_owned()) })
     }
 }
 

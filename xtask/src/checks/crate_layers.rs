@@ -97,7 +97,7 @@ const RESERVED: [(&str, &[&str], &str); 3] = [
     ("anyhow", &["cli", "loadtest", "xtask"], "libraries have typed errors (thiserror)"),
 ];
 
-/// The only third-party dependencies allowed in the pure crates. Workspace dependencies are checked by `FLOORS`.
+/// The only third-party dependencies allowed in the pure crates. Workspace dependencies are checked by `LAYERS`.
 const PURE: [(&str, &[&str]); 2] =
     [("domain", &["bytes", "hmac", "sha2", "thiserror"]), ("policy", &["serde", "thiserror", "toml"])];
 

@@ -176,7 +176,7 @@ mod tests {
     #[test]
     fn downward_imports_and_test_imports_are_accepted() {
         for (path, text) in [
-            ("high.rs", "use crate::low::Wall;"),
+            ("high.rs", "use crate::low::Door;"),
             ("low/cellar.rs", "use super::high;\nuse crate::{low::{high}};"),
             ("low/mod.rs", "/// See [`crate::high`].\nconst A: &str = \"crate::high\";"),
             ("low/mod.rs", "#[cfg(test)]\nmod tests {\n    use crate::high::Roof;\n}"),
@@ -218,10 +218,10 @@ mod tests {
 
     #[test]
     fn methods_on_foreign_types_are_reported() {
-        let own = "struct Roof<T>(T);\nimpl<T: Into<u8>> Roof<T> {}\nimpl Drop for Wall {}\nfn a(_: impl Wall) {}";
+        let own = "struct Roof<T>(T);\nimpl<T: Into<u8>> Roof<T> {}\nimpl Drop for Door {}\nfn a(_: impl Door) {}";
         assert_eq!(findings("high.rs", own), [""; 0]);
-        let foreign = findings("high.rs", "use crate::low::Wall;\nimpl<'a> Wall<'a> {}");
-        assert_eq!(foreign, ["`Wall` is not a type of `high`: write functions that take it"]);
+        let foreign = findings("high.rs", "use crate::low::Door;\nimpl<'a> Door<'a> {}");
+        assert_eq!(foreign, ["`Door` is not a type of `high`: write functions that take it"]);
     }
 
     #[test]
