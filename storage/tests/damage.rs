@@ -1,6 +1,7 @@
-//! The damage table: what was acked is there, or the store refuses to open and changes nothing.
+//! Tests each kind of damage to a data directory. Either all acked data is present, or the store refuses to open and
+//! changes nothing.
 
-// Promise damage-is-never-served: Damage to the log or the state is found.
+// Promise damage-is-never-served: Damage to the log or the state is detected.
 
 mod common;
 
@@ -8,10 +9,10 @@ use common::*;
 use hansard_domain::ClusterId;
 use hansard_storage::{FreshIdentity, OpenError, SimEngine, WriterMode};
 
-/// The second tail mark.
+/// The file with the copy of the tail mark.
 const WITNESS: &str = "log/witness";
 
-/// A store with three acked batches of entries, closed cleanly, so that the tail mark covers all of them.
+/// Creates a store with three acked batches of entries, all covered by the tail mark.
 fn filled() -> Rig {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
@@ -23,11 +24,11 @@ fn filled() -> Rig {
     rig
 }
 
-/// The offset of `needle` in the current segment.
+/// Returns the offset of `needle` in the current segment.
 fn find(rig: &Rig, needle: &str) -> usize {
     let mut at = 0;
     rig.disk.edit(CURRENT, |bytes| {
-        at = bytes.windows(needle.len()).position(|w| w == needle.as_bytes()).expect("it is there");
+        at = bytes.windows(needle.len()).position(|w| w == needle.as_bytes()).expect("the segment contains the text");
     });
     at
 }
@@ -43,14 +44,14 @@ fn refused(rig: &Rig) -> String {
 }
 
 #[test]
-fn intact() {
+fn undamaged_log_survives_crash() {
     let rig = filled();
     rig.disk.crash();
     assert_eq!(indexes(&rig.open().shard(id(1)).unwrap()).len(), 30);
 }
 
 #[test]
-fn one_bit_in_the_middle() {
+fn flipped_bit_in_acked_entry_is_detected() {
     let rig = filled();
     for text in ["entry 1.1", "entry 1.15", "entry 1.29", "entry 1.30"] {
         let at = find(&rig, text);
@@ -64,7 +65,7 @@ fn one_bit_in_the_middle() {
 }
 
 #[test]
-fn one_bit_before_a_later_batch_even_without_the_mark() {
+fn later_batch_reveals_flipped_bit_without_tail_mark() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -77,17 +78,17 @@ fn one_bit_before_a_later_batch_even_without_the_mark() {
 }
 
 #[test]
-fn cut_at_a_record_edge() {
+fn log_zeroed_from_record_boundary_is_detected() {
     let rig = filled();
     rig.disk.kill();
-    // From the start of the last record on, zeros: as if it had never been written.
+    // Zero everything from the start of the last record, as if it had never been written.
     let at = find(&rig, "entry 1.30") - 21 - 32;
     rig.disk.edit(CURRENT, |bytes| bytes[at..].fill(0));
     assert!(refused(&rig).contains("synced up to"));
 }
 
 #[test]
-fn cut_short() {
+fn truncated_segment_is_detected() {
     let rig = filled();
     rig.disk.kill();
     let at = find(&rig, "entry 1.22");
@@ -96,7 +97,7 @@ fn cut_short() {
 }
 
 #[test]
-fn both_headers_gone_but_one_is_enough() {
+fn segment_without_valid_header_slot_is_refused() {
     let rig = filled();
     rig.disk.kill();
     rig.disk.edit(CURRENT, |bytes| bytes[4096..4200].fill(0));
@@ -104,7 +105,7 @@ fn both_headers_gone_but_one_is_enough() {
     refused(&rig);
 }
 
-/// A store whose log has several segments.
+/// Creates a store whose log has several segments.
 fn long() -> Rig {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
@@ -120,7 +121,7 @@ fn long() -> Rig {
 }
 
 #[test]
-fn any_segment_deleted() {
+fn any_deleted_segment_is_detected() {
     let segments: Vec<String> = long().disk.names().into_iter().filter(|n| n.ends_with(".seg")).collect();
     for segment in &segments {
         let rig = long();
@@ -130,7 +131,7 @@ fn any_segment_deleted() {
 }
 
 #[test]
-fn all_segments_deleted() {
+fn store_without_log_segments_is_refused() {
     let rig = long();
     for name in rig.disk.names().into_iter().filter(|n| n.starts_with("log/")) {
         hansard_storage::Disk::remove(&rig.disk, &name).unwrap();
@@ -139,7 +140,7 @@ fn all_segments_deleted() {
 }
 
 #[test]
-fn a_bit_anywhere_in_a_full_segment_is_refused_or_harmless() {
+fn flipped_bit_in_full_segment_is_detected_or_harmless() {
     let rig = long();
     let before = indexes(&rig.open().shard(id(1)).unwrap());
     rig.disk.kill();
@@ -153,12 +154,12 @@ fn a_bit_anywhere_in_a_full_segment_is_refused_or_harmless() {
         }
         rig.disk.kill();
         rig.disk.flip_bit(name, at, 5);
-        // A successful open writes a fresh mark to the last segment only.
+        // A successful open writes a new tail mark only to the last segment.
     }
 }
 
 #[test]
-fn the_state_deleted_after_a_purge() {
+fn state_deleted_after_log_purge_is_refused() {
     let mut rig = filled();
     rig.disk.kill();
     let store = rig.open();
@@ -171,7 +172,7 @@ fn the_state_deleted_after_a_purge() {
 }
 
 #[test]
-fn the_state_deleted_before_any_purge_is_replayed() {
+fn state_deleted_before_log_purge_can_be_replayed() {
     let mut rig = filled();
     rig.disk.kill();
     rig.engine = SimEngine::new();
@@ -179,10 +180,10 @@ fn the_state_deleted_before_any_purge_is_replayed() {
     assert_eq!((shard.rows().applied(), indexes(&shard).len()), (None, 30));
 }
 
-// Promise damage-is-never-served: An older copy of the log is found, also where no state contradicts it, and so is a
-// log that was cut after its last mark.
+// Promise damage-is-never-served: An older copy of the log is detected even if the state does not contradict it. So is
+// a log that was truncated after its last tail mark.
 #[test]
-fn an_old_copy_of_the_log() {
+fn stale_log_copy_is_detected_by_witness_or_state() {
     let rig = filled();
     let mut old = Vec::new();
     rig.disk.edit(CURRENT, |bytes| old = bytes.clone());
@@ -194,14 +195,14 @@ fn an_old_copy_of_the_log() {
     rig.disk.kill();
     rig.disk.edit(CURRENT, |bytes| *bytes = old);
     assert!(refused(&rig).contains("synced up to"));
-    // The state alone tells, too.
+    // Without the witness file, the state still reveals the missing entries.
     hansard_storage::Disk::remove(&rig.disk, WITNESS).unwrap();
     assert!(refused(&rig).contains("but previously contained entry 40"));
 }
 
 // Promise damage-is-never-served.
 #[test]
-fn an_old_copy_of_the_log_that_no_state_contradicts() {
+fn stale_log_copy_is_detected_by_witness_file() {
     let rig = filled();
     let mut old = Vec::new();
     rig.disk.edit(CURRENT, |bytes| old = bytes.clone());
@@ -212,7 +213,7 @@ fn an_old_copy_of_the_log_that_no_state_contradicts() {
     assert!(refused(&rig).contains("synced up to"));
 }
 
-/// A store whose last batch was synced, and no tail mark after it.
+/// Creates a store whose last batch is synced, but not covered by the segment's tail mark.
 fn unmarked() -> Rig {
     let rig = filled();
     rig.disk.kill();
@@ -224,7 +225,7 @@ fn unmarked() -> Rig {
 
 // Promise damage-is-never-served.
 #[test]
-fn a_killed_process_has_told_the_witness_of_its_last_batch() {
+fn witness_file_covers_last_batch_after_kill() {
     let rig = unmarked();
     let at = find(&rig, "entry 1.31");
     rig.disk.flip_bit(CURRENT, at, 0);
@@ -234,7 +235,7 @@ fn a_killed_process_has_told_the_witness_of_its_last_batch() {
 }
 
 #[test]
-fn a_damaged_or_missing_witness_harms_nobody() {
+fn damaged_or_missing_witness_file_is_tolerated() {
     for slot in [0, 4096] {
         let rig = unmarked();
         rig.disk.edit(WITNESS, |bytes| bytes[slot..slot + 4096].fill(0xff));
@@ -249,7 +250,7 @@ fn a_damaged_or_missing_witness_harms_nobody() {
 }
 
 #[test]
-fn the_name_of_a_witness_outlives_a_start_that_ended_before_it_was_durable() {
+fn open_makes_existing_witness_file_name_durable() {
     let mut rig = unmarked();
     hansard_storage::Disk::remove(&rig.disk, WITNESS).unwrap();
     hansard_storage::Disk::create(&rig.disk, WITNESS, 8192, &|_| ()).unwrap();
@@ -259,13 +260,13 @@ fn the_name_of_a_witness_outlives_a_start_that_ended_before_it_was_durable() {
 }
 
 #[test]
-fn state_ahead_of_an_unsynced_log_is_no_damage() {
+fn state_ahead_of_unsynced_log_is_accepted() {
     let mut rig = Rig::new(WriterMode::Manual);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
     shard.log().append(&entries(1, 1, 5), Box::new(|_| {}));
     store.pump();
-    // A quorum elsewhere committed entry 8 before this node's own sync.
+    // A quorum of other nodes committed entry 8 before this node synced it.
     shard.log().append(&entries(1, 5, 9), Box::new(|_| {}));
     apply_to(&shard, 1, 8);
     rig.power_cut(0);
@@ -276,7 +277,7 @@ fn state_ahead_of_an_unsynced_log_is_no_damage() {
 }
 
 #[test]
-fn identity_replaced_missing_or_flipped() {
+fn corrupt_foreign_or_missing_identity_is_refused() {
     let rig = filled();
     rig.disk.kill();
     let mut kept = Vec::new();
@@ -299,7 +300,7 @@ fn identity_replaced_missing_or_flipped() {
 }
 
 #[test]
-fn a_start_that_ended_before_it_had_an_identity_is_followed_by_another() {
+fn first_start_interrupted_before_identity_can_be_repeated() {
     let mut rig = Rig::new(WriterMode::Inline);
     drop(rig.open());
     hansard_storage::Disk::remove(&rig.disk, "IDENTITY").unwrap();
@@ -313,7 +314,7 @@ fn a_start_that_ended_before_it_had_an_identity_is_followed_by_another() {
 }
 
 #[test]
-fn a_state_of_a_cluster_without_an_identity_is_refused() {
+fn missing_identity_is_refused_after_joining_cluster() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     store.set_cluster(ClusterId::from_bytes([1; 16])).unwrap();
@@ -323,7 +324,7 @@ fn a_state_of_a_cluster_without_an_identity_is_refused() {
 }
 
 #[test]
-fn an_old_identity_from_before_the_cluster() {
+fn identity_from_before_joining_cluster_is_refused() {
     let rig = filled();
     rig.disk.kill();
     let mut old = Vec::new();
@@ -336,7 +337,7 @@ fn an_old_identity_from_before_the_cluster() {
 
 // Promise stale-nodes-stay-out.
 #[test]
-fn another_cluster_is_refused() {
+fn directory_of_another_cluster_is_refused() {
     let mut rig = filled();
     rig.disk.kill();
     let (ours, theirs) = (ClusterId::from_bytes([5; 16]), ClusterId::from_bytes([6; 16]));
@@ -350,7 +351,7 @@ fn another_cluster_is_refused() {
     assert_eq!(rig.open().identity().cluster, Some(ours));
 }
 
-/// A record of a later batch as a store with this id would write it.
+/// Builds a record of a later batch, as a store with this id would write it.
 fn later_record(store: [u8; 16]) -> Vec<u8> {
     let mut record = store[..2].to_vec();
     record.extend_from_slice(&[2, 4, 0, 0, 0, 0]);
@@ -365,11 +366,11 @@ fn later_record(store: [u8; 16]) -> Vec<u8> {
 }
 
 #[test]
-fn a_record_in_a_message_is_none_as_long_as_nobody_knows_the_id_of_the_store() {
+fn forged_record_is_ignored_without_correct_store_id() {
     let left_over = |record: &[u8]| {
         let rig = filled();
         rig.disk.kill();
-        // As an earlier use of the segment may have left it.
+        // Plant the record after the end of the log, where a recycled segment may have old message bytes.
         let at = find(&rig, "entry 1.30") + 2 * 4096;
         rig.disk.edit(CURRENT, |bytes| bytes[at..at + record.len()].copy_from_slice(record));
         rig
@@ -382,7 +383,7 @@ fn a_record_in_a_message_is_none_as_long_as_nobody_knows_the_id_of_the_store() {
 
 // Promise rolling-upgrades.
 #[test]
-fn a_format_that_is_newer_or_too_old_is_refused() {
+fn unsupported_format_version_is_refused() {
     let rig = filled();
     rig.disk.kill();
     rig.disk.edit("IDENTITY", |bytes| bytes[8] = 3);
@@ -407,7 +408,7 @@ fn a_format_that_is_newer_or_too_old_is_refused() {
 }
 
 #[test]
-fn a_second_open_is_refused() {
+fn second_open_fails_while_store_is_locked() {
     let rig = filled();
     rig.disk.kill();
     let store = rig.open();
@@ -417,7 +418,7 @@ fn a_second_open_is_refused() {
 }
 
 #[test]
-fn a_torn_last_batch_that_was_never_acked_is_cut() {
+fn torn_unacked_last_batch_is_truncated() {
     for seed in 0..200u64 {
         let mut rig = Rig::new(WriterMode::Manual);
         rig.disk = hansard_storage::SimDisk::new(seed);

@@ -1,4 +1,4 @@
-//! One model suite for both engines: the same operations, the same answers, crashes included.
+//! Tests both engines against the same model, including crashes.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -9,7 +9,7 @@ use proptest::prelude::*;
 
 type Rows = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// A change to one of two tables. Who drops a table goes on in a keyspace of a new number, as shards do.
+/// A change to one of two tables. A dropped table continues in a new keyspace, as a shard does.
 #[derive(Clone, Debug)]
 enum Change {
     Put(u8, Vec<u8>, Vec<u8>),
@@ -48,7 +48,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// What the engine should hold.
+/// The expected content of the engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Model {
     /// The keyspace of each table.
@@ -66,7 +66,7 @@ fn in_keyspace(keyspace: u16, key: &[u8]) -> Vec<u8> {
     [&keyspace.to_be_bytes(), key].concat()
 }
 
-/// The row that says where a table is.
+/// Returns the key of the row that stores a table's keyspace.
 fn place(table: u8) -> Vec<u8> {
     in_keyspace(0, &[table])
 }
@@ -76,7 +76,7 @@ impl Model {
         in_keyspace(self.keyspaces[usize::from(table)], key)
     }
 
-    /// Makes a change, and says it to the engine.
+    /// Applies a change to the model, and returns the equivalent engine operations.
     fn apply(&mut self, change: Change) -> Vec<WriteOp> {
         match change {
             Change::Put(table, key, value) => {
@@ -100,7 +100,7 @@ impl Model {
         }
     }
 
-    /// What a view holds.
+    /// Reads a view's content into a model.
     fn of(view: &dyn View) -> Self {
         let mut model = Self::default();
         for table in 0..2 {
@@ -132,7 +132,8 @@ fn check_scan(view: &dyn View, rows: &Rows, from: &[u8], to: &[u8], reverse: boo
     assert_eq!(got, expected);
 }
 
-/// Copies a directory; false if it changed meanwhile. A compaction may finish a file after it was copied, and name it in the manifest.
+/// Copies a directory, and returns `false` if it changed meanwhile. A compaction may finish a file after it was copied,
+/// and then list it in the manifest.
 fn copied(from: &Path, to: &Path) -> bool {
     let lengths = || -> BTreeMap<_, _> {
         let files = std::fs::read_dir(from).unwrap().map(Result::unwrap);
@@ -144,9 +145,9 @@ fn copied(from: &Path, to: &Path) -> bool {
     before.keys().all(|name| std::fs::copy(from.join(name), to.join(name)).is_ok()) && lengths() == before
 }
 
-/// Runs the steps; `crash` brings the engine back as a crash leaves it.
+/// Runs the steps. `crash` returns the engine in the state that a crash leaves.
 fn run(mut engine: Arc<dyn Engine>, steps: Vec<Step>, mut crash: impl FnMut(Arc<dyn Engine>, u64) -> Arc<dyn Engine>) {
-    // Every state since the last flush, that one first: what a crash may leave.
+    // The states that a crash may leave: the last flushed state, followed by every later one.
     let mut history = vec![Model::default()];
     let mut pins: Vec<(Box<dyn View>, Model)> = Vec::new();
     for step in steps {
@@ -166,7 +167,7 @@ fn run(mut engine: Arc<dyn Engine>, steps: Vec<Step>, mut crash: impl FnMut(Arc<
                 pins.clear();
                 engine = crash(engine, dice);
                 let left = Model::of(engine.as_ref());
-                assert!(history.contains(&left), "a crash left what was never there, or lost what was flushed");
+                assert!(history.contains(&left), "a crash invented data or lost flushed data");
                 history = vec![left];
             }
             Step::Scan(table, from, to, reverse, limit) => {
@@ -188,7 +189,7 @@ fn run(mut engine: Arc<dyn Engine>, steps: Vec<Step>, mut crash: impl FnMut(Arc<
 
 proptest! {
     #[test]
-    fn simulated(steps in prop::collection::vec(step(), 1..60)) {
+    fn simulated_engine_matches_model(steps in prop::collection::vec(step(), 1..60)) {
         let engine = SimEngine::new();
         let handle = std::cell::RefCell::new(engine.clone());
         run(Arc::new(engine), steps, |_, dice| {
@@ -199,7 +200,7 @@ proptest! {
     }
 }
 
-/// A sixth of the usual number: each case opens a database many times.
+/// Runs a sixth of the usual number of cases, because each case opens a database many times.
 fn few() -> ProptestConfig {
     let usual = ProptestConfig::default();
     ProptestConfig { cases: usual.cases.div_ceil(6), ..usual }
@@ -209,13 +210,13 @@ proptest! {
     #![proptest_config(few())]
 
     #[test]
-    fn rocksdb(steps in prop::collection::vec(step(), 1..40)) {
+    fn rocksdb_engine_matches_model(steps in prop::collection::vec(step(), 1..40)) {
         let dir = tempfile::tempdir().unwrap();
         let options = RocksOptions { write_buffer_bytes: 1 << 20, block_cache_bytes: 1 << 20, ..RocksOptions::default() };
         let open = |path: &Path| Arc::new(RocksEngine::open(path, &options).unwrap());
         let mut life = 0;
         run(open(&dir.path().join("0")), steps, |engine, _| {
-            // A copy taken while the engine runs is what a killed process leaves: nothing gets closed or flushed.
+            // Copying a running engine's files simulates a kill, since nothing is closed or flushed.
             let from = dir.path().join(life.to_string());
             life += 1;
             let to = dir.path().join(life.to_string());
@@ -226,7 +227,7 @@ proptest! {
     }
 }
 
-/// Rows that fill many blocks, flushed.
+/// Writes and flushes enough rows to fill many blocks.
 fn filled(engine: &dyn Engine) -> Rows {
     let rows: Rows = (0..4_000u32).map(|n| (n.to_be_bytes().to_vec(), vec![n as u8; 100])).collect();
     let ops = rows.iter().map(|(key, value)| WriteOp::Put(key.clone().into(), value.clone().into())).collect();
@@ -235,8 +236,8 @@ fn filled(engine: &dyn Engine) -> Rows {
     rows
 }
 
-/// Whether some row can't be read. What can be read is what was written; nothing is ever said to be absent, nor a scan to be
-/// complete that is not.
+/// Returns whether any row is unreadable. Asserts that reads never return a wrong value or a false absence, and that an
+/// incomplete scan fails.
 fn is_damaged(engine: &dyn Engine, rows: &Rows) -> bool {
     let (mut refused, view) = (false, engine.view());
     for (key, value) in rows {
@@ -257,7 +258,7 @@ fn is_damaged(engine: &dyn Engine, rows: &Rows) -> bool {
             seen += 1;
             true
         });
-        assert_eq!(scanned.is_ok(), seen == rows.len(), "a scan that ends early says so");
+        assert_eq!(scanned.is_ok(), seen == rows.len(), "an incomplete scan must fail");
         refused |= scanned.is_err();
     }
     refused
@@ -265,7 +266,7 @@ fn is_damaged(engine: &dyn Engine, rows: &Rows) -> bool {
 
 // Promise damage-is-never-served.
 #[test]
-fn damage_is_an_error_in_the_simulated_engine() {
+fn corruption_fails_reads_in_simulated_engine() {
     let engine = SimEngine::new();
     let rows = filled(&engine);
     assert!(!is_damaged(&engine, &rows));
@@ -276,7 +277,7 @@ fn damage_is_an_error_in_the_simulated_engine() {
 
 // Promise damage-is-never-served.
 #[test]
-fn damage_is_an_error_in_rocksdb() {
+fn corruption_fails_reads_in_rocksdb() {
     let dir = tempfile::tempdir().unwrap();
     let options = RocksOptions { write_buffer_bytes: 1 << 20, block_cache_bytes: 1 << 20, ..RocksOptions::default() };
     let rows = filled(&RocksEngine::open(dir.path(), &options).unwrap());

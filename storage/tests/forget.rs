@@ -1,4 +1,4 @@
-//! What was erased leaves the disk: the state's older files, the log, and segments that were to be written over.
+//! Tests that a scrub removes erased data from the state's older files, the log and the spare segments.
 
 mod common;
 
@@ -9,17 +9,17 @@ use common::*;
 use hansard_domain::{Change, Key, Rows, Table};
 use hansard_storage::{LogEntry, ShardStore, Store};
 
-/// Far longer than it takes.
+/// A generous timeout.
 const LONG: Duration = Duration::from_secs(60);
 
-/// The files below a folder that hold a text.
+/// Returns the files under `dir` that contain `text`.
 fn files_with(dir: &Path, text: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in std::fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
             found.extend(files_with(&path, text));
-        // One that is gone meanwhile holds nothing.
+        // Skip a file that was deleted in the meantime.
         } else if let Ok(bytes) = std::fs::read(&path)
             && bytes.windows(text.len()).any(|at| at == text.as_bytes())
         {
@@ -29,13 +29,13 @@ fn files_with(dir: &Path, text: &str) -> Vec<PathBuf> {
     found
 }
 
-/// A message: an entry of the log, and a row.
+/// Stores a message as a log entry and as a row.
 fn say(shard: &ShardStore, index: u64, text: &str) {
     append(shard, &[LogEntry::new(1, index, text.as_bytes())]);
     shard.rows().commit(vec![put(&format!("{index:08}"), text)], mark(1, index)).unwrap();
 }
 
-/// Replaces a row by one without its text.
+/// Erases the text of the row `row`, at the log index `index`.
 fn erase(shard: &ShardStore, index: u64, row: u64) {
     append(shard, &[LogEntry::new(1, index, b"erase")]);
     let key = Key::new(format!("{row:08}").as_bytes());
@@ -46,7 +46,7 @@ fn erase(shard: &ShardStore, index: u64, row: u64) {
 fn forget(store: &Store) {
     let (begun, until) = (store.begin_forgetting().unwrap(), Instant::now() + LONG);
     while !store.has_forgotten(&begun).unwrap() {
-        assert!(Instant::now() < until, "the disk does not forget");
+        assert!(Instant::now() < until, "the scrub did not finish");
         for (id, index) in store.log_before(&begun) {
             let shard = store.shard(id).unwrap();
             shard.rows().flush().unwrap();
@@ -56,20 +56,20 @@ fn forget(store: &Store) {
     }
 }
 
-// Promise erased-is-gone: Without a cluster key, too, what was erased leaves state, log and spare segments, also over a
-// restart.
+// Promise erased-is-gone: Even without a cluster key, erased data is removed from the state, the log and the spare
+// segments, also across a restart.
 #[test]
-fn nothing_on_the_disk_holds_what_was_erased() {
+fn scrub_removes_erased_text_from_all_files() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let (one, other) = (store.shard(id(1)).unwrap(), store.shard(id(2)).unwrap());
-    // A short row stands in a table, a long one in a file with others.
+    // A short value is stored in a table file, and a long value in a shared blob file.
     let long = format!("a long secret {}", "x".repeat(5_000));
     say(&one, 1, "a short secret");
     say(&one, 2, &long);
     say(&other, 1, &"kept ".repeat(1_000));
     store.flush().unwrap();
-    // Segments go and are kept, to be written over.
+    // Write and purge enough that segments are recycled as spares.
     for index in 3..900 {
         say(&one, index, &"y".repeat(4_000));
         if index % 100 == 0 {
@@ -100,7 +100,7 @@ fn nothing_on_the_disk_holds_what_was_erased() {
 
 // Promise erased-is-gone.
 #[test]
-fn a_start_knows_what_the_disk_is_to_forget() {
+fn pending_scrub_survives_restart() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let shard = store.shard(id(1)).unwrap();
@@ -116,18 +116,18 @@ fn a_start_knows_what_the_disk_is_to_forget() {
 }
 
 #[test]
-fn what_is_erased_meanwhile_is_forgotten_too_and_new_segments_hold_up_nothing() {
+fn erasure_during_scrub_schedules_another_scrub() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let shard = store.shard(id(1)).unwrap();
     (1..4).for_each(|index| say(&shard, index, &format!("secret {index}")));
     store.flush().unwrap();
     erase(&shard, 4, 1);
-    // While somebody sees the rows as they were, the state can't forget.
+    // An open view of the old rows prevents the state's scrub from finishing.
     let view = shard.rows().view().unwrap();
     erase(&shard, 5, 3);
     let begun = store.begin_forgetting().unwrap();
-    // Between the other two.
+    // Erase a row whose key lies between the two already erased rows.
     erase(&shard, 6, 2);
     let until = Instant::now() + LONG;
     let log = dir.path().join("log");
@@ -141,21 +141,21 @@ fn what_is_erased_meanwhile_is_forgotten_too_and_new_segments_hold_up_nothing() 
     while !files_with(&log, "secret").is_empty() {
         purge();
     }
-    // Segments of later go, and are kept to be written over. One may be there that is being made.
+    // Wait until newer segments are recycled as spares. One more spare may be a segment that is being prepared.
     let spares = || {
         let names = std::fs::read_dir(&log).unwrap().map(|file| file.unwrap().path());
         names.filter(|name| name.extension().unwrap_or_default() == "spare").count()
     };
     let mut next = 7;
     while spares() < 2 {
-        // Some segments at a time.
+        // Fill several segments at a time.
         (next..next + 400).for_each(|index| say(&shard, index, &"y".repeat(10_000)));
         next += 400;
         purge();
     }
     drop(view);
     while !store.has_forgotten(&begun).unwrap() {
-        assert!(Instant::now() < until, "the disk does not forget");
+        assert!(Instant::now() < until, "the scrub did not finish");
         std::thread::sleep(Duration::from_millis(10));
     }
     assert!(store.has_to_forget(), "more was erased since");
@@ -164,7 +164,7 @@ fn what_is_erased_meanwhile_is_forgotten_too_and_new_segments_hold_up_nothing() 
 }
 
 #[test]
-fn a_replica_that_leaves_costs_the_others_nothing_until_its_time_is_over() {
+fn removed_replica_is_scrubbed_only_when_scheduled() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let secret = format!("a long secret {}", "x".repeat(5_000));
@@ -180,7 +180,7 @@ fn a_replica_that_leaves_costs_the_others_nothing_until_its_time_is_over() {
     store.flush().unwrap();
     drop(store);
     let store = open_real(dir.path()).unwrap();
-    assert_eq!((store.has_to_forget(), store.left().unwrap()), (false, Some(7)), "the first one counts");
+    assert_eq!((store.has_to_forget(), store.left().unwrap()), (false, Some(7)), "the time of the first removal is kept");
     store.forget_left().unwrap();
     assert_eq!((store.has_to_forget(), store.left().unwrap()), (true, None));
     forget(&store);
@@ -188,7 +188,7 @@ fn a_replica_that_leaves_costs_the_others_nothing_until_its_time_is_over() {
     assert!(!files_with(dir.path(), "kept kept").is_empty());
 }
 
-/// The row by which the rules count erasures in a shard.
+/// Builds the row in which the domain crate counts a shard's erasures.
 fn erasures(count: &'static str) -> Change {
     let mut key = [0; 17];
     key[0] = 9;
@@ -196,7 +196,7 @@ fn erasures(count: &'static str) -> Change {
 }
 
 #[test]
-fn rows_that_a_snapshot_replaces_are_to_be_forgotten_only_if_something_was_erased_meanwhile() {
+fn snapshot_install_needs_scrub_only_after_erasure() {
     let folders = [(); 2].map(|()| tempfile::tempdir().unwrap());
     let [ahead, behind] = [0, 1].map(|at| open_real(folders[at].path()).unwrap());
     let [from, to] = [&ahead, &behind].map(|store| store.shard(id(1)).unwrap());
@@ -211,7 +211,7 @@ fn rows_that_a_snapshot_replaces_are_to_be_forgotten_only_if_something_was_erase
     copy();
     say(&from, 2, "more");
     copy();
-    assert!(!behind.has_to_forget(), "it was only behind");
+    assert!(!behind.has_to_forget(), "the replica missed no erasure");
     from.rows().commit(vec![erasures("one")], mark(1, 3)).unwrap();
     copy();
     assert!(behind.has_to_forget());

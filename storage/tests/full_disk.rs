@@ -1,4 +1,4 @@
-//! A disk that fills up: a small one, mounted where only the test sees it.
+//! Tests a disk that fills up, using a small tmpfs in a private mount namespace.
 
 mod common;
 
@@ -24,7 +24,7 @@ fn open(dir: &Path) -> Result<Store, OpenError> {
     Store::open_real(options, rocks)
 }
 
-/// Writes as others' entries are applied, whether the node accepts messages or not, until it ends.
+/// Commits rows until the process exits, as a follower does even when it no longer accepts proposals.
 fn write_on(dir: &Path) {
     let store = open(dir).unwrap();
     let shard = store.shard(id(1)).unwrap();
@@ -34,23 +34,23 @@ fn write_on(dir: &Path) {
     }
 }
 
-const NAME: &str = "a_node_ends_before_its_state_meets_a_full_disk_and_starts_when_there_is_room";
+const NAME: &str = "node_exits_before_disk_is_full_and_restarts_with_space";
 
-// Promise full-disk-loses-nothing: A node ends before its state's own bookkeeping can meet a full disk, and starts when
-// there is room.
+// Promise full-disk-loses-nothing: A node exits before RocksDB's manifest can hit a full disk, and starts again once
+// there is space.
 #[test]
-fn a_node_ends_before_its_state_meets_a_full_disk_and_starts_when_there_is_room() {
+fn node_exits_before_disk_is_full_and_restarts_with_space() {
     if let Some(dir) = std::env::var_os("HANSARD_TEST_DIR") {
         let dir = Path::new(&dir).join("node");
         if std::env::var_os("HANSARD_TEST_WRITES").is_some() {
             return write_on(&dir);
         }
-        let error = open(&dir).err().expect("there is no room to start");
+        let error = open(&dir).err().expect("the start fails without free space");
         assert!(matches!(error, OpenError::Full { .. }), "{error}");
         std::fs::remove_file(dir.with_file_name("filler")).unwrap();
         let store = open(&dir).unwrap();
         assert!(store.accepting());
-        assert!(store.shard(id(1)).unwrap().rows().applied().is_some_and(|mark| mark.index > 100), "rows are there");
+        assert!(store.shard(id(1)).unwrap().rows().applied().is_some_and(|mark| mark.index > 100), "the flushed rows survived");
         return;
     }
     let apart = ["--user", "--map-root-user", "--mount"];

@@ -1,4 +1,5 @@
-//! Files of lower levels that are damaged, gone or can't be opened: a scan that needs one fails, and is never short.
+//! Tests that a scan fails, instead of skipping rows, if a RocksDB file of a lower level is corrupt, missing or cannot
+//! be opened.
 
 mod common;
 
@@ -12,25 +13,25 @@ use hansard_storage::{
     Engine, Options, RealDisk, RocksEngine, RocksOptions, Seams, Store, View, WriteBatch, WriteOp, WriterMode,
 };
 
-/// What may happen to a file while the engine runs.
+/// Ways to break a file while the engine runs.
 const HARMS: [fn(&Path); 4] = [
-    // Its footer is gone: it can't be opened.
+    // Remove the footer, so that the file cannot be opened.
     |file| fs::File::options().write(true).open(file).unwrap().set_len(100).unwrap(),
-    // Its first block is damaged: it can be opened, but not be read.
+    // Corrupt the first block, so that the file can be opened but not read.
     |file| {
         let mut bytes = fs::read(file).unwrap();
         bytes[100] ^= 4;
         fs::write(file, bytes).unwrap();
     },
     |file| fs::remove_file(file).unwrap(),
-    // As where the process has too many files open.
+    // A symlink loop makes opening fail, as when the process has too many open files.
     |file| {
         fs::remove_file(file).unwrap();
         std::os::unix::fs::symlink(file, file).unwrap();
     },
 ];
 
-/// An engine that keeps few files open, so that it opens most of them while it scans.
+/// Returns options that keep few files open, so that most files are opened during a scan.
 fn few_open() -> RocksOptions {
     RocksOptions {
         write_buffer_bytes: 1 << 20,
@@ -40,7 +41,7 @@ fn few_open() -> RocksOptions {
     }
 }
 
-/// Compacts the database in `dir` into many files of the last level; the one in their middle, by its keys.
+/// Compacts the database in `dir` into many last-level files, and returns the middle file in key order.
 fn levelled(dir: &Path) -> PathBuf {
     let mut options = rocksdb::Options::default();
     options.set_compression_type(rocksdb::DBCompressionType::None);
@@ -56,7 +57,7 @@ fn levelled(dir: &Path) -> PathBuf {
     dir.join(files[files.len() / 2].name.trim_start_matches('/'))
 }
 
-/// How many rows a scan of everything visits, unless it fails.
+/// Scans all keys, and returns the number of rows.
 fn scanned(view: &dyn View, reverse: bool) -> Result<usize, String> {
     let mut rows = 0;
     let visit = &mut |_: &[u8], _: &[u8]| {
@@ -66,9 +67,9 @@ fn scanned(view: &dyn View, reverse: bool) -> Result<usize, String> {
     view.scan(&[], &[0xff; 9], reverse, visit).map(|()| rows).map_err(|error| error.to_string())
 }
 
-// Promise damage-is-never-served: A scan that meets damage says so instead of serving it, and the process ends.
+// Promise damage-is-never-served: A scan that reaches damaged data fails instead of serving it, and the process exits.
 #[test]
-fn a_scan_that_lacks_a_file_of_a_lower_level_fails_forwards_backwards_and_in_a_view() {
+fn scan_fails_if_lower_level_file_is_unreadable() {
     const ROWS: u32 = 20_000;
     for harm in HARMS {
         for reverse in [false, true] {
@@ -79,7 +80,7 @@ fn a_scan_that_lacks_a_file_of_a_lower_level_fails_forwards_backwards_and_in_a_v
             drop(engine);
             let file = levelled(dir.path());
             let engine = RocksEngine::open(dir.path(), &few_open()).unwrap();
-            // Above the level, as in life, so that several levels are merged.
+            // Add a newer row, so that the scan merges several levels as in production.
             engine.write(WriteBatch { ops: vec![row(7)] }).unwrap();
             let view = engine.view();
             harm(&file);
@@ -90,7 +91,7 @@ fn a_scan_that_lacks_a_file_of_a_lower_level_fails_forwards_backwards_and_in_a_v
     }
 }
 
-/// A store that tells what ended it.
+/// Opens a store that records its fatal errors in `fatal`.
 fn open(dir: &Path, fatal: &Arc<Mutex<Vec<String>>>) -> Store {
     let (state, fatal) = (dir.join("state"), Arc::clone(fatal));
     let seams = Seams {
@@ -104,7 +105,7 @@ fn open(dir: &Path, fatal: &Arc<Mutex<Vec<String>>>) -> Store {
 
 // Promise damage-is-never-served.
 #[test]
-fn no_snapshot_is_made_of_rows_of_which_a_file_is_missing() {
+fn snapshot_fails_if_table_file_is_unreadable() {
     for harm in HARMS {
         let (dir, fatal) = (tempfile::tempdir().unwrap(), Arc::default());
         let store = open(dir.path(), &fatal);
@@ -124,8 +125,8 @@ fn no_snapshot_is_made_of_rows_of_which_a_file_is_missing() {
                 ended => break ended,
             }
         };
-        assert!(read.is_err(), "the snapshot looks whole");
+        assert!(read.is_err(), "the incomplete snapshot was not detected");
         assert!(shard.rows().scan(Table::Event, &[], &[0xff; 8], false, &mut |_, _| true).is_err());
-        assert!(!fatal.lock().unwrap().is_empty(), "damage that is read ends the process");
+        assert!(!fatal.lock().unwrap().is_empty(), "reading damaged data is fatal");
     }
 }

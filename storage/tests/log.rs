@@ -1,6 +1,6 @@
-//! The log's contract: order, durability, isolation, purges, reopening.
+//! Tests the log's guarantees: ordering, durability, isolation of shards, purging and recovery.
 
-// Operations are queued at the call; what is not awaited here is awaited by what comes after.
+// Operations are queued when they are called, so waiting for a later operation also covers the dropped futures.
 #![allow(clippy::let_underscore_future)]
 
 mod common;
@@ -12,7 +12,7 @@ use hansard_storage::{LogBounds, LogEntry, Vote, WriterMode};
 
 // Promise acked-is-durable.
 #[test]
-fn entries_are_readable_on_return_and_called_back_only_after_the_sync() {
+fn append_is_readable_at_once_but_acked_after_sync() {
     let rig = Rig::new(WriterMode::Manual);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -29,7 +29,7 @@ fn entries_are_readable_on_return_and_called_back_only_after_the_sync() {
 }
 
 #[test]
-fn one_sync_serves_all_shards_and_callbacks_come_in_order() {
+fn shards_share_one_sync_with_ordered_callbacks() {
     let rig = Rig::new(WriterMode::Manual);
     let store = rig.open();
     let order = Arc::new(Mutex::new(Vec::new()));
@@ -51,7 +51,7 @@ fn one_sync_serves_all_shards_and_callbacks_come_in_order() {
     assert_eq!(*order.lock().unwrap(), expected);
 }
 
-/// The longest prefix property: a vote is never durable without the appends before it, nor the other way round.
+/// A crash keeps a prefix of the operations, so a vote is never durable without the earlier appends, or vice versa.
 #[test]
 fn votes_and_appends_are_never_reordered_by_a_crash() {
     for seed in 0..60 {
@@ -63,7 +63,7 @@ fn votes_and_appends_are_never_reordered_by_a_crash() {
             log.append(&[LogEntry::new(round, round, &[7; 700])], Box::new(|_| {}));
             let _ = log.save_vote(Vote { term: round, node: 1, committed: true });
         }
-        // The power goes while the one batch is written: its sectors are kept or lost by the dice.
+        // Fail the sync of the single batch, so that its sectors are kept or lost at random.
         rig.disk.set_faults(SimDiskFaults { sync_error_after: Some(0), ..Default::default() });
         store.pump();
         rig.power_cut(seed);
@@ -76,7 +76,7 @@ fn votes_and_appends_are_never_reordered_by_a_crash() {
 }
 
 #[test]
-fn everything_acked_survives_a_power_cut() {
+fn acked_operations_survive_power_failure() {
     let mut rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -99,7 +99,7 @@ fn everything_acked_survives_a_power_cut() {
 }
 
 #[test]
-fn a_start_makes_durable_what_the_process_before_left_in_memory() {
+fn restart_persists_records_left_in_page_cache() {
     for after in 0..120 {
         for fails in [
             SimDiskFaults { sync_error_after: Some(after), ..SimDiskFaults::default() },
@@ -132,7 +132,7 @@ fn a_start_makes_durable_what_the_process_before_left_in_memory() {
 }
 
 #[test]
-fn shards_do_not_see_each_other() {
+fn operations_on_one_shard_leave_others_unchanged() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let (a, b) = (store.shard(id(1)).unwrap(), store.shard(id(2)).unwrap());
@@ -155,7 +155,7 @@ fn shards_do_not_see_each_other() {
 }
 
 #[test]
-fn a_long_log_rotates_purges_and_gives_segments_back() {
+fn purged_segments_are_released_despite_quiet_shard() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let (busy, quiet) = (store.shard(id(1)).unwrap(), store.shard(id(2)).unwrap());
@@ -170,7 +170,7 @@ fn a_long_log_rotates_purges_and_gives_segments_back() {
     }
     let stats = store.stats().view();
     assert!(stats.log_bytes <= 2 << 20, "{} bytes of log", stats.log_bytes);
-    assert!(stats.relocated_entries >= 5, "the quiet shard's entries moved on");
+    assert!(stats.relocated_entries >= 5, "the quiet shard's entries were relocated");
     assert!(rig.disk.names().len() < 48, "{:?}", rig.disk.names());
     for _ in 0..2 {
         rig.disk.kill();
@@ -185,7 +185,7 @@ fn a_long_log_rotates_purges_and_gives_segments_back() {
 
 // Promise resources-are-bounded.
 #[test]
-fn who_keeps_the_log_too_long_is_named_and_purging_that_makes_it_short() {
+fn purging_reported_entries_shrinks_log_to_limit() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let (quiet, busy) = (store.shard(id(1)).unwrap(), store.shard(id(2)).unwrap());
@@ -213,7 +213,7 @@ fn who_keeps_the_log_too_long_is_named_and_purging_that_makes_it_short() {
 
 #[test]
 #[should_panic(expected = "may not be purged")]
-fn the_log_is_not_purged_beyond_what_is_durable() {
+fn purge_past_durable_rows_panics() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -224,7 +224,7 @@ fn the_log_is_not_purged_beyond_what_is_durable() {
 
 #[test]
 #[should_panic(expected = "leaves a hole")]
-fn holes_are_refused() {
+fn append_with_index_gap_panics() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -233,7 +233,7 @@ fn holes_are_refused() {
 }
 
 #[test]
-fn reads_are_bounded_by_bytes_and_come_back_from_disk() {
+fn reads_respect_byte_limit_and_load_evicted_entries() {
     let mut rig = Rig::new(WriterMode::Inline);
     rig.options.tail_cache_bytes = 4_000;
     let store = rig.open();
@@ -252,7 +252,7 @@ fn reads_are_bounded_by_bytes_and_come_back_from_disk() {
 }
 
 #[test]
-fn a_callback_may_append_again() {
+fn append_callback_can_append_more_entries() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();

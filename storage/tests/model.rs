@@ -1,7 +1,8 @@
-//! The whole store against a model, with power cuts at any step: acked is kept, unacked is kept in order or not at all. Shards leave and
-//! come back: neither the vote nor the log that was acked ever goes back from one life of a replica to the next.
+//! Tests the whole store against a model, with power failures at any step. Acked operations survive, and of unacked
+//! operations only a prefix survives. When a shard is removed and created again, neither its vote nor its acked log
+//! position goes back.
 
-// Operations are queued at the call; what is not awaited here is awaited by what comes after.
+// Operations are queued when they are called, so waiting for a later operation also covers the dropped futures.
 #![allow(clippy::let_underscore_future)]
 
 mod common;
@@ -46,7 +47,7 @@ fn step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// A shard's log as it is after some operation.
+/// The state of a shard's log after an operation.
 #[derive(Clone, Debug, Default, PartialEq)]
 struct Log {
     entries: BTreeMap<u64, (u64, usize)>,
@@ -62,17 +63,17 @@ impl Log {
 
 #[derive(Default)]
 struct Model {
-    /// States since the last acked one, that one first.
+    /// The log's state at the last start, followed by its state after each later operation.
     states: Vec<Log>,
-    /// How many of `states` are acked: counted by callbacks.
+    /// The index in `states` of the last acked state, which callbacks update.
     acked: Arc<Mutex<usize>>,
     applied: u64,
-    /// The number of the state after the last truncation.
+    /// The index in `states` of the state after the last truncation.
     truncated: usize,
     term: u64,
-    /// The shard was removed, and not made again yet.
+    /// Whether the shard was removed and has not been created again.
     gone: bool,
-    /// Where the log of the replica before this one ended.
+    /// The last log position of the shard's previous replica.
     promised: Option<(u64, u64)>,
 }
 
@@ -90,7 +91,7 @@ impl Model {
         log.entries.last_key_value().map_or(log.purged.map_or(0, |p| p.1), |(index, _)| *index)
     }
 
-    /// What the next replica begins with.
+    /// Resets the model to the initial state of the shard's next replica.
     fn remove(&mut self, promised: Option<(u64, u64)>) {
         let log = Log { vote: self.now().vote, ..Log::default() };
         *self = Self { states: vec![log], term: self.term, gone: true, promised, ..Self::default() };
@@ -126,7 +127,8 @@ fn read(store: &Store, shard: u8) -> Log {
     log
 }
 
-/// Waits are not possible before a pump, so the handle is dropped: the callback in the queue counts all the same.
+/// Submits a log operation. Its future cannot resolve before a pump, so it is dropped, which does not cancel the
+/// operation.
 fn submit(store: &Store, models: &mut BTreeMap<u8, Model>, step: &Step) {
     match *step {
         Step::Append { shard, count, size, newer } => {
@@ -134,7 +136,7 @@ fn submit(store: &Store, models: &mut BTreeMap<u8, Model>, step: &Step) {
             model.term += u64::from(newer);
             let (mut log, first) = (model.now().clone(), model.last() + 1);
             let new: Vec<_> = (first..first + count).map(|i| LogEntry::new(model.term, i, &payload(i, size))).collect();
-            // A torn write may keep some of the entries: each one is a state.
+            // A torn write may keep only some of the entries, so each entry adds a state.
             let mut done: hansard_storage::Done = Box::new(|_| {});
             for entry in &new {
                 log.entries.insert(entry.index, (entry.term, size));
@@ -154,13 +156,14 @@ fn submit(store: &Store, models: &mut BTreeMap<u8, Model>, step: &Step) {
         Step::Truncate { shard, back } => {
             let model = models.get_mut(&shard).unwrap();
             let keep = model.last().saturating_sub(back);
-            // Consensus cuts only what was not committed, and so not applied.
+            // Raft truncates only uncommitted entries, which have not been applied.
             if keep < model.applied || keep == 0 || keep == model.last() {
                 return;
             }
             let mut log = model.now().clone();
             if log.position() >= model.promised {
-                // It had come as far, and a leader of a later term has cut it.
+                // The replica had caught up with its predecessor, so a leader of a later term may truncate below that
+                // position.
                 model.promised = None;
             }
             log.entries.split_off(&(keep + 1));
@@ -210,13 +213,13 @@ fn run(steps: Vec<Step>, seed: u64) {
                 let log = store.shard(id(shard)).unwrap().log();
                 let promised = log.bounds().last.max(log.floor());
                 store.remove_shard(id(shard)).unwrap();
-                // It waits for all that was submitted.
+                // The removal waits for all submitted operations.
                 models.values().for_each(|m| *m.acked.lock().unwrap() = m.states.len() - 1);
                 models.get_mut(&shard).unwrap().remove(promised);
             }
             Step::Pump => {
                 store.pump();
-                // All was synced; operations without a callback of the model's are acked by those after them.
+                // Everything is synced now, including the operations for which the model has no callback.
                 models.values().for_each(|m| *m.acked.lock().unwrap() = m.states.len() - 1);
             }
             Step::Flush => store.flush().unwrap(),
@@ -251,7 +254,7 @@ fn run(steps: Vec<Step>, seed: u64) {
             other => submit(&store, &mut models, &other),
         }
         for (shard, model) in models.iter().filter(|(_, model)| !model.gone) {
-            assert_eq!(&read(&store, *shard), model.now(), "what was submitted is readable");
+            assert_eq!(&read(&store, *shard), model.now(), "submitted operations are readable");
             let floor = store.shard(id(*shard)).unwrap().log().floor();
             let kept = model.now().position().max(floor);
             assert!(kept >= model.promised, "shard {shard}: {kept:?} is less than {:?}, which it had", model.promised);
@@ -259,13 +262,13 @@ fn run(steps: Vec<Step>, seed: u64) {
     }
 }
 
-/// After a cut: each shard's log is a state between the last acked one and the last submitted one, unless its rows
-/// were ahead of it; and the rows are at least what was flushed.
+/// Checks the store after a power failure. Each shard's log must match a state between the last acked and the last
+/// submitted one, unless it was reset because its rows were ahead. The rows must match their applied mark.
 fn check(store: &Store, models: &mut BTreeMap<u8, Model>) {
     let shards = store.shards();
     for (shard, model) in models.iter_mut() {
         if model.gone {
-            assert!(!shards.contains(&id(*shard)), "shard {shard} is back without being made again");
+            assert!(!shards.contains(&id(*shard)), "shard {shard} reappeared without being created again");
             continue;
         }
         let log = read(store, *shard);
@@ -297,9 +300,9 @@ fn power_failure_during_rotation_keeps_a_log_without_live_entries() {
 }
 
 proptest! {
-    // Promise acked-is-durable: What is acknowledged is fsynced on a quorum and applied.
+    // Promise acked-is-durable: An acknowledged change is fsynced on a quorum and applied.
     #[test]
-    fn acked_survives(steps in prop::collection::vec(step(), 1..150), seed in any::<u64>()) {
+    fn acked_operations_survive_random_power_failures(steps in prop::collection::vec(step(), 1..150), seed in any::<u64>()) {
         run(steps, seed);
     }
 }

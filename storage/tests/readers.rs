@@ -1,4 +1,5 @@
-//! Who reads holds up no commit, and sees the rows of one generation; an install and a removal wait for readers.
+//! Tests that readers never block a commit and see only one generation of rows, and that a snapshot install or a
+//! removal waits for them.
 
 mod common;
 
@@ -10,19 +11,19 @@ use common::*;
 use hansard_domain::{Rows, Table};
 use hansard_storage::{ShardRows, Store, StoreError, WriterMode};
 
-/// Far longer than anything here takes that waits for nobody.
+/// A generous timeout for operations that are not blocked.
 const LONG: Duration = Duration::from_secs(20);
-/// Long enough for what waits for nobody to be done.
+/// Long enough for an operation that is not blocked to finish.
 const MOMENT: Duration = Duration::from_millis(200);
 
-/// A scan on a thread of its own, which rests at its first row until it may go on. Its end lets it go on, too.
+/// A scan on its own thread that pauses at the first row. It resumes when this value is finished or dropped.
 struct Scan {
     go_on: Sender<()>,
     found: Receiver<Vec<String>>,
 }
 
 impl Scan {
-    /// Returns once it rests.
+    /// Starts the scan, and returns once it has paused.
     fn start(rows: ShardRows) -> Scan {
         let ((go_on, may), (tell, found), (begin, begun)) = (mpsc::channel(), mpsc::channel(), mpsc::channel());
         thread::spawn(move || {
@@ -42,14 +43,14 @@ impl Scan {
         Scan { go_on, found }
     }
 
-    /// What it found in all.
+    /// Resumes the scan, and returns all keys that it visited.
     fn end(self) -> Vec<String> {
         drop(self.go_on);
         self.found.recv_timeout(LONG).unwrap()
     }
 }
 
-/// Runs something beside; its result comes over the channel.
+/// Runs a function on another thread, and returns a channel for its result.
 fn beside<T: Send + 'static>(run: impl FnOnce() -> T + Send + 'static) -> Receiver<T> {
     let (tell, told) = mpsc::channel();
     thread::spawn(move || {
@@ -58,7 +59,7 @@ fn beside<T: Send + 'static>(run: impl FnOnce() -> T + Send + 'static) -> Receiv
     told
 }
 
-/// What waits for a reader is not done while it reads.
+/// Returns whether an operation is still blocked after a short wait.
 fn waits<T>(result: &Receiver<T>) -> bool {
     matches!(result.recv_timeout(MOMENT), Err(RecvTimeoutError::Timeout))
 }
@@ -83,38 +84,38 @@ fn a_commit_waits_for_no_scan(store: &Store) {
         let rows = rows.clone();
         beside(move || {
             rows.commit(vec![put("c", "1")], mark(1, 2)).unwrap();
-            // A second one: nobody waits behind the first either.
+            // A second commit checks that nothing queues up behind the first.
             rows.commit(vec![put("d", "1")], mark(1, 3)).unwrap();
             let read = (keys(&rows), rows.applied());
             rows.flush().unwrap();
             (read, rows.durable())
         })
     };
-    let (read, durable) = written.recv_timeout(LONG).expect("a commit, a read or a flush waits for the scan");
+    let (read, durable) = written.recv_timeout(LONG).expect("the scan does not block commits, reads or flushes");
     assert_eq!(read, (["a", "b", "c", "d"].map(str::to_owned).to_vec(), Some(mark(1, 3))));
     assert_eq!(durable, Some((1, 3)));
-    assert_eq!(scan.end(), ["a", "b"], "a scan shows one moment");
+    assert_eq!(scan.end(), ["a", "b"], "a scan sees one point in time");
 }
 
 // Promise clients-are-isolated.
 #[test]
-fn a_commit_waits_for_no_scan_in_the_simulated_engine() {
+fn scan_does_not_block_commit_in_simulated_engine() {
     let rig = Rig::new(WriterMode::Inline);
     a_commit_waits_for_no_scan(&rig.open());
     assert_eq!(rig.fatals(), 0);
 }
 
-// Promise clients-are-isolated: A commit waits for no reader of its shard; the install of a snapshot and the removal of
-// a replica do.
+// Promise clients-are-isolated: A commit never waits for readers of its shard, but installing a snapshot and removing a
+// replica do.
 #[test]
-fn a_commit_waits_for_no_scan_in_rocksdb() {
+fn scan_does_not_block_commit_in_rocksdb() {
     let dir = tempfile::tempdir().unwrap();
     a_commit_waits_for_no_scan(&open_real(dir.path()).unwrap());
 }
 
 // Promise clients-are-isolated.
 #[test]
-fn an_install_waits_for_readers_who_see_one_generation() {
+fn snapshot_install_waits_for_running_scan() {
     let (from, to) = (Rig::new(WriterMode::Inline), Rig::new(WriterMode::Inline));
     let (source, target) = (from.open(), to.open());
     let (newer, shard) = (source.shard(id(3)).unwrap(), target.shard(id(3)).unwrap());
@@ -130,7 +131,7 @@ fn an_install_waits_for_readers_who_see_one_generation() {
     let scan = Scan::start(shard.rows());
     let installed = beside(move || writer.finish().unwrap());
     assert!(waits(&installed), "rows would be dropped under a reader");
-    assert_eq!(shard.rows().applied(), Some(mark(1, 2)), "the mark is that of the rows");
+    assert_eq!(shard.rows().applied(), Some(mark(1, 2)), "the applied mark matches the old rows");
     assert_eq!(scan.end(), ["a", "b"]);
     assert_eq!(installed.recv_timeout(LONG).unwrap(), mark(1, 5));
     assert_eq!((keys(&shard.rows()), shard.rows().applied()), (vec!["x".into(), "y".into()], Some(mark(1, 5))));
@@ -138,7 +139,7 @@ fn an_install_waits_for_readers_who_see_one_generation() {
 
 // Promise clients-are-isolated.
 #[test]
-fn a_removal_waits_for_readers() {
+fn shard_removal_waits_for_running_scan() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(3)).unwrap();

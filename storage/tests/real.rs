@@ -1,6 +1,6 @@
-//! The store on the file system, with RocksDB and threads.
+//! Tests the store on the real file system, with RocksDB and threads.
 
-// Operations are queued at the call; what is not awaited here is awaited by what comes after.
+// Operations are queued when they are called, so waiting for a later operation also covers the dropped futures.
 #![allow(clippy::let_underscore_future)]
 
 mod common;
@@ -14,7 +14,7 @@ use hansard_domain::Rows;
 use hansard_storage::{LogEntry, OpenError, Vote};
 
 #[test]
-fn many_threads_append_reopen_and_find_everything() {
+fn concurrent_appends_survive_reopening() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     std::thread::scope(|scope| {
@@ -54,10 +54,10 @@ fn many_threads_append_reopen_and_find_everything() {
     }
 }
 
-// Promise secrets-stay-secret: What a node keeps on disk is for its own user, whoever made the folder; a folder that a
-// group shares on purpose stays shared.
+// Promise secrets-stay-secret: Only the node's OS user can access its files, even in a directory that already existed.
+// A directory that is deliberately shared with a group stays shared.
 #[test]
-fn a_folder_that_was_there_before_is_closed_to_others_with_all_that_is_in_it() {
+fn existing_directory_and_its_files_become_private() {
     use std::os::unix::fs::PermissionsExt;
     let mode = |path: &Path| std::fs::metadata(path).unwrap().permissions().mode() & 0o777;
     let dir = tempfile::tempdir().unwrap();
@@ -72,7 +72,7 @@ fn a_folder_that_was_there_before_is_closed_to_others_with_all_that_is_in_it() {
 }
 
 #[test]
-fn a_second_process_is_refused() {
+fn second_process_cannot_open_locked_directory() {
     if let Some(dir) = std::env::var_os("HANSARD_TEST_DIR") {
         let locked = matches!(open_real(dir.as_ref()), Err(OpenError::Locked(_)));
         std::process::exit(if locked { 7 } else { 1 });
@@ -81,16 +81,16 @@ fn a_second_process_is_refused() {
     let _store = open_real(dir.path()).unwrap();
     let exe = std::env::current_exe().unwrap();
     let status = Command::new(exe)
-        .args(["--exact", "a_second_process_is_refused"])
+        .args(["--exact", "second_process_cannot_open_locked_directory"])
         .env("HANSARD_TEST_DIR", dir.path())
         .status()
         .unwrap();
     assert_eq!(status.code(), Some(7));
-    assert!(matches!(open_real(dir.path()), Err(OpenError::Locked(_))), "nor twice in one process");
+    assert!(matches!(open_real(dir.path()), Err(OpenError::Locked(_))), "the same process cannot open it twice either");
 }
 
 #[test]
-fn a_killed_process_loses_nothing_acked() {
+fn acked_entries_survive_process_abort() {
     if let Some(dir) = std::env::var_os("HANSARD_TEST_DIR") {
         let store = open_real(dir.as_ref()).unwrap();
         let shard = store.shard(id(1)).unwrap();
@@ -101,7 +101,7 @@ fn a_killed_process_loses_nothing_acked() {
     let dir = tempfile::tempdir().unwrap();
     let exe = std::env::current_exe().unwrap();
     let status = Command::new(exe)
-        .args(["--exact", "a_killed_process_loses_nothing_acked"])
+        .args(["--exact", "acked_entries_survive_process_abort"])
         .env("HANSARD_TEST_DIR", dir.path())
         .status()
         .unwrap();
@@ -109,12 +109,12 @@ fn a_killed_process_loses_nothing_acked() {
     let store = open_real(dir.path()).unwrap();
     let shard = store.shard(id(1)).unwrap();
     assert_eq!(indexes(&shard).len(), 100);
-    // The rows were never flushed: the log brings them back.
+    // The rows were never flushed, so they must be replayed from the log.
     assert_eq!(shard.rows().applied(), None);
 }
 
 #[test]
-fn a_busy_writer_syncs_for_many() {
+fn busy_writer_groups_appends_into_few_syncs() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let shard = store.shard(id(1)).unwrap();
@@ -128,12 +128,12 @@ fn a_busy_writer_syncs_for_many() {
         shard.log().append(&[big(index)], Box::new(move |outcome| told.send(outcome).unwrap()));
     }
     (2..102).for_each(|_| hears.recv().unwrap().unwrap());
-    // Each of these is worth the longest wait, so that there were no more writes than that fits into the time it took.
+    // Each of these entries earns the maximum delay of 8 ms, which limits the number of writes in the elapsed time.
     let most = from.elapsed().as_millis() as u64 / 8 + 2;
     assert!(synced() - before <= most, "{} writes, at most {most} were expected", synced() - before);
 }
 
-/// What RocksDB keeps in a directory, but for what it tells people.
+/// Reads RocksDB's files, except its diagnostic `LOG` files.
 fn state_files(state: &Path) -> BTreeMap<String, Vec<u8>> {
     let names = std::fs::read_dir(state).unwrap().map(|entry| entry.unwrap().file_name().into_string().unwrap());
     names
@@ -146,7 +146,7 @@ fn manifest(state: &Path) -> PathBuf {
     state.join(std::fs::read_to_string(state.join("CURRENT")).unwrap().trim())
 }
 
-/// A store whose state was flushed twice, at entries 10 and 90, and the manifest's length after the first time.
+/// Creates a store whose state was flushed at entries 10 and 90. Returns the manifest's length after the first flush.
 fn flushed_twice(dir: &Path, purge: bool) -> u64 {
     let store = open_real(dir).unwrap();
     let shard = store.shard(id(1)).unwrap();
@@ -160,10 +160,10 @@ fn flushed_twice(dir: &Path, purge: bool) -> u64 {
     length
 }
 
-// Promise damage-is-never-served: A state that is older, or without its `CURRENT`, is refused without a change, or
-// replayed where the log has all it lacks.
+// Promise damage-is-never-served: A state that is stale or lacks `CURRENT` is refused and left unchanged, or replayed
+// if the log has all missing entries.
 #[test]
-fn an_older_manifest_is_refused_where_the_log_was_purged_and_no_file_goes() {
+fn stale_manifest_is_refused_after_log_purge() {
     let dir = tempfile::tempdir().unwrap();
     let length = flushed_twice(dir.path(), true);
     let state = dir.path().join("state");
@@ -179,7 +179,7 @@ fn an_older_manifest_is_refused_where_the_log_was_purged_and_no_file_goes() {
 
 // Promise damage-is-never-served.
 #[test]
-fn an_older_manifest_is_replayed_where_the_log_has_it_all() {
+fn stale_manifest_is_accepted_if_log_is_complete() {
     let dir = tempfile::tempdir().unwrap();
     let length = flushed_twice(dir.path(), false);
     let manifest = manifest(&dir.path().join("state"));
@@ -190,7 +190,7 @@ fn an_older_manifest_is_replayed_where_the_log_has_it_all() {
 
 // Promise damage-is-never-served.
 #[test]
-fn a_state_without_current_is_refused_and_no_file_goes() {
+fn missing_current_file_is_refused_without_deleting_files() {
     let dir = tempfile::tempdir().unwrap();
     flushed_twice(dir.path(), false);
     let state = dir.path().join("state");
@@ -205,7 +205,7 @@ fn a_state_without_current_is_refused_and_no_file_goes() {
 }
 
 #[test]
-fn state_directory_deleted() {
+fn deleted_state_directory_is_refused_after_log_purge() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_real(dir.path()).unwrap();
     let shard = store.shard(id(1)).unwrap();
@@ -216,5 +216,5 @@ fn state_directory_deleted() {
     std::fs::remove_dir_all(dir.path().join("state")).unwrap();
     let error = open_real(dir.path()).err().unwrap();
     assert!(matches!(error, OpenError::Damaged { .. }), "{error}");
-    assert!(!dir.path().join("state").exists(), "a refusal makes nothing");
+    assert!(!dir.path().join("state").exists(), "a refused open creates no files");
 }

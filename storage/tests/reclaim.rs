@@ -1,4 +1,4 @@
-//! The space of deleted and dropped rows comes back.
+//! Tests that the disk space of deleted and dropped rows is reclaimed.
 
 mod common;
 
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use common::*;
 use hansard_storage::{Engine, Options, RocksEngine, RocksOptions, Store, View, WriteBatch, WriteOp};
 
-/// Far longer than it takes.
+/// A generous timeout.
 const LONG: Duration = Duration::from_secs(60);
 
 fn files(dir: &Path, ending: &str) -> Vec<PathBuf> {
@@ -20,15 +20,15 @@ fn blob_bytes(dir: &Path) -> u64 {
     files(dir, "blob").iter().filter_map(|path| std::fs::metadata(path).ok()).map(|file| file.len()).sum()
 }
 
-/// Rows in blob files, of two keyspaces that share all of these.
+/// Returns large rows of two keyspaces, interleaved so that both share every blob file.
 fn shared(round: u8) -> Vec<WriteOp> {
     (0..40).map(|n| WriteOp::Put(vec![n % 2, round, n].into(), vec![n; 8_000].into())).collect()
 }
 
-// Promise resources-are-bounded: What deleted rows take on the disk is given back, and nothing else is written anew for
-// it.
+// Promise resources-are-bounded: The disk space of deleted rows is reclaimed, and blob files are not rewritten
+// otherwise.
 #[test]
-fn rocksdb_writes_blob_files_anew_only_where_much_is_dead() {
+fn blob_files_are_rewritten_only_with_much_garbage() {
     let dir = tempfile::tempdir().unwrap();
     let options = RocksOptions { write_buffer_bytes: 1 << 20, dead_bytes: 1 << 20, ..RocksOptions::default() };
     let engine = RocksEngine::open(dir.path(), &options).unwrap();
@@ -37,7 +37,7 @@ fn rocksdb_writes_blob_files_anew_only_where_much_is_dead() {
         engine.flush().unwrap();
         engine.tidy().unwrap();
     };
-    // Compactions come along every few flushes; without deletions they move no entry.
+    // Compactions run every few flushes, but rewrite no blob file while nothing is deleted.
     flushed(shared(0));
     let oldest = files(dir.path(), "blob");
     (1..25).for_each(|round| flushed(shared(round)));
@@ -46,7 +46,7 @@ fn rocksdb_writes_blob_files_anew_only_where_much_is_dead() {
     assert!(!oldest.is_empty() && oldest.iter().all(|file| file.exists()));
     flushed(vec![WriteOp::DeleteRange(vec![0].into(), vec![1].into())]);
     let until = Instant::now() + LONG;
-    // Short rows, which stand in no blob file, so that compactions come along.
+    // Write small rows, which add no blob files, to trigger compactions.
     for n in 0_u32.. {
         if blob_bytes(dir.path()) <= taken * 3 / 4 {
             break;
@@ -64,7 +64,7 @@ fn rocksdb_writes_blob_files_anew_only_where_much_is_dead() {
     assert_eq!(kept, all / 2);
 }
 
-/// Rows of four keyspaces, whose values share all blob files, and the bytes that these take.
+/// Writes rows of four keyspaces that share all blob files, and returns the size of those files.
 fn four(engine: &RocksEngine, dir: &Path) -> u64 {
     for round in 0..25 {
         let rows = (0..40).map(|n| WriteOp::Put(vec![n % 4, round, n].into(), vec![n; 8_000].into())).collect();
@@ -74,7 +74,7 @@ fn four(engine: &RocksEngine, dir: &Path) -> u64 {
     blob_bytes(dir)
 }
 
-/// Has the engine tidy up, and writes nothing, until blob files take at most so many bytes.
+/// Lets the engine reclaim space, without further writes, until the blob files use at most `bytes`.
 fn shrinks(engine: &RocksEngine, dir: &Path, bytes: u64) {
     let until = Instant::now() + LONG;
     while blob_bytes(dir) > bytes {
@@ -98,11 +98,10 @@ fn small() -> RocksOptions {
     RocksOptions { write_buffer_bytes: 1 << 20, dead_bytes: 100_000, ..RocksOptions::default() }
 }
 
-// Promise resources-are-bounded: The space of a replica that moved away comes back, also where nothing is written any
-// more.
-/// Less than a third of the blob files is dead: nothing but the drop itself is a reason to write them anew.
+// Promise resources-are-bounded: The space of a removed replica is reclaimed, even without further writes.
+/// Less than a third of the blob bytes is garbage, so only the drop itself can trigger the rewrite.
 #[test]
-fn what_was_dropped_gives_its_space_back_where_nothing_is_written() {
+fn dropped_range_is_reclaimed_without_further_writes() {
     let dir = tempfile::tempdir().unwrap();
     let engine = RocksEngine::open(dir.path(), &small()).unwrap();
     let taken = four(&engine, dir.path());
@@ -113,7 +112,7 @@ fn what_was_dropped_gives_its_space_back_where_nothing_is_written() {
 
 // Promise resources-are-bounded.
 #[test]
-fn an_older_view_keeps_what_was_dropped_until_it_goes() {
+fn older_view_delays_reclaiming_dropped_range() {
     let dir = tempfile::tempdir().unwrap();
     let engine = RocksEngine::open(dir.path(), &small()).unwrap();
     let taken = four(&engine, dir.path());
@@ -130,7 +129,7 @@ fn an_older_view_keeps_what_was_dropped_until_it_goes() {
 
 // Promise resources-are-bounded.
 #[test]
-fn a_start_goes_on_with_the_space_of_a_shard_that_left() {
+fn reclaiming_removed_shard_resumes_after_restart() {
     let dir = tempfile::tempdir().unwrap();
     let open = || Store::open_real(Options::small(dir.path(), FRESH), small()).unwrap();
     let store = open();
@@ -157,12 +156,12 @@ fn a_start_goes_on_with_the_space_of_a_shard_that_left() {
 
 // Promise full-disk-loses-nothing.
 #[test]
-fn no_compaction_begins_while_the_disk_has_no_room_for_it() {
+fn compactions_pause_while_disk_space_is_low() {
     let dir = tempfile::tempdir().unwrap();
     let options = RocksOptions { reserve_bytes: u64::MAX, ..small() };
     let engine = RocksEngine::open(dir.path(), &options).unwrap();
     engine.watch().unwrap();
-    // Compactions would come along every eight flushes.
+    // Compactions would normally run every eight flushes.
     for n in 0..30 {
         engine.write(WriteBatch { ops: vec![WriteOp::Put(vec![n].into(), vec![n].into())] }).unwrap();
         engine.flush().unwrap();

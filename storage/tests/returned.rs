@@ -1,4 +1,4 @@
-//! Replicas that left a node and came back to it.
+//! Tests shards that are removed from a node and later added to it again.
 
 mod common;
 
@@ -6,10 +6,10 @@ use bytes::Bytes;
 use common::*;
 use hansard_storage::{Engine, Vote, WriteBatch, WriteOp, WriterMode};
 
-// Promise acked-is-durable: A replica that left a node and came back keeps its vote, and elects no node that lacks what
-// it had, whenever the power goes.
+// Promise acked-is-durable: A replica that returns to a node keeps its vote, and votes for no node that lacks its
+// former entries, even across power failures.
 #[test]
-fn a_shard_that_is_made_again_keeps_the_vote_and_the_end_of_the_log_that_it_had() {
+fn recreated_shard_keeps_former_vote_and_log_end() {
     let mut rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -19,7 +19,7 @@ fn a_shard_that_is_made_again_keeps_the_vote_and_the_end_of_the_log_that_it_had(
     store.remove_shard(id(1)).unwrap();
     let again = store.shard(id(1)).unwrap().log();
     assert_eq!((again.vote(), again.bounds().last, again.floor()), (Some(vote), None, Some((3, 8))));
-    // Nothing of the new one was flushed: what says that the former one was removed is not for it.
+    // Nothing of the new replica is flushed. The former replica's `removed` flag must not apply to it after the crash.
     append(&store.shard(id(1)).unwrap(), &entries(3, 1, 5));
     drop(store);
     rig.power_cut(0);
@@ -27,15 +27,16 @@ fn a_shard_that_is_made_again_keeps_the_vote_and_the_end_of_the_log_that_it_had(
     let again = store.shard(id(1)).unwrap().log();
     assert_eq!((again.vote(), again.bounds().last, again.floor()), (Some(vote), Some((3, 4)), Some((3, 8))));
     append(&store.shard(id(1)).unwrap(), &entries(3, 5, 9));
-    assert_eq!(again.floor(), None, "it has come as far");
+    assert_eq!(again.floor(), None, "the new replica has caught up");
 }
 
-/// A key of the state's directory.
+/// Builds the key of a row in the state's directory.
 fn key(kind: u8, shard: u8) -> Bytes {
     [&[0, 0, 0, 0, kind][..], id(shard).as_bytes()].concat().into()
 }
 
-/// The state as the release before left it after a power cut: it says that shard 1 was removed, and not which replica of it.
+/// Recreates the state that the previous release could leave after a power failure: shard 1 is marked as removed, with
+/// no indication of which replica.
 fn removed_once(rig: &Rig) {
     let (version, keyspace, removed, installed) = (1, [0, 0, 0, 1], 1, 0);
     let row = [&[version][..], &keyspace, &[removed, installed]].concat();
@@ -45,7 +46,7 @@ fn removed_once(rig: &Rig) {
 
 // Promise acked-is-durable.
 #[test]
-fn a_replica_that_came_back_is_not_taken_for_the_one_that_was_removed() {
+fn stale_removed_flag_does_not_delete_new_replica() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -62,13 +63,13 @@ fn a_replica_that_came_back_is_not_taken_for_the_one_that_was_removed() {
 }
 
 #[test]
-fn a_removal_that_was_interrupted_is_finished_and_its_promises_are_kept() {
+fn interrupted_removal_completes_and_keeps_log_end() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
     append(&shard, &entries(3, 1, 9));
     apply_to(&shard, 3, 8);
-    // A purge tells that no replica came after the removal.
+    // A purged log proves that it belongs to the removed replica and not to a later one.
     shard.log().purge((3, 4)).wait().unwrap();
     drop((shard, store));
     removed_once(&rig);

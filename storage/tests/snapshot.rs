@@ -1,4 +1,4 @@
-//! Snapshots: what is read, what is installed, and what an interruption leaves.
+//! Tests reading, installing and resuming snapshots.
 
 mod common;
 
@@ -10,7 +10,8 @@ use hansard_storage::{
     CHUNK_BYTES, ChunkPrint, LogBounds, Partial, ShardStore, SnapshotError, SnapshotProgress, Store, View, WriterMode,
 };
 
-/// Rows of a directory with one shard: the store's, the next keyspace, the shard's place, and how far it is applied.
+/// The number of directory rows with one shard: the store's ids, the next keyspace, the shard's row and its applied
+/// mark.
 const DIRECTORY: usize = 4;
 
 fn rows(shard: &ShardStore) -> Vec<(Vec<u8>, Vec<u8>)> {
@@ -35,7 +36,7 @@ fn fill(shard: &ShardStore, count: u64, size: usize) {
 fn chunks(shard: &ShardStore) -> Vec<Bytes> {
     let mut reader = shard.snapshot().unwrap();
     let mut chunks = Vec::new();
-    // What is committed meanwhile is not in it.
+    // A later commit must not appear in the snapshot.
     let index = reader.mark().index;
     shard.rows().commit(vec![put("later", "x")], mark(1, index)).unwrap();
     while let Some(chunk) = reader.next_chunk().unwrap() {
@@ -57,7 +58,8 @@ fn install(store: &Store, chunks: &[Bytes]) -> Result<(), SnapshotError> {
     writer.finish().map(drop)
 }
 
-/// Installs what is missing of a snapshot; how many chunks were there.
+/// Installs the remaining chunks of a partial snapshot, if there is one. Returns the number of chunks that were already
+/// stored.
 fn go_on(shard: &ShardStore, chunks: &[Bytes]) -> Result<usize, SnapshotError> {
     let Some(partial) = shard.partial() else { return Ok(0) };
     let mut writer = shard.resume(partial)?;
@@ -68,11 +70,11 @@ fn go_on(shard: &ShardStore, chunks: &[Bytes]) -> Result<usize, SnapshotError> {
     writer.finish().map(|_| here)
 }
 
-/// Keys of all shards and generations in the engine, and of its directory.
+/// Counts the engine's keys, across all shards, generations and the directory.
 fn keys(rig: &Rig) -> usize {
     let mut keys = 0;
     let count = &mut |key: &[u8], _: &[u8]| {
-        // That what went has to leave the disk, too, is noted in a row of its own.
+        // Ignore the directory row of pending erasures.
         keys += usize::from(!key.starts_with(b"\0\0\0\0E"));
         true
     };
@@ -80,7 +82,8 @@ fn keys(rig: &Rig) -> usize {
     keys
 }
 
-/// A shard with 3 MB of rows, its chunks, and a fresh store that has something else in the same shard.
+/// Creates a source shard with 3 MB of rows, its snapshot's chunks, and a target store with different rows in the same
+/// shard.
 fn two() -> (Rig, Store, Vec<Bytes>, Rig, Store) {
     let (from, to) = (Rig::new(WriterMode::Inline), Rig::new(WriterMode::Inline));
     let (source, target) = (from.open(), to.open());
@@ -95,7 +98,7 @@ fn two() -> (Rig, Store, Vec<Bytes>, Rig, Store) {
 }
 
 #[test]
-fn roundtrip() {
+fn installed_snapshot_matches_source_and_survives_crash() {
     let (_from, source, chunks, to, target) = two();
     install(&target, &chunks).unwrap();
     let (a, b) = (source.shard(id(9)).unwrap(), target.shard(id(9)).unwrap());
@@ -114,7 +117,7 @@ fn roundtrip() {
 }
 
 #[test]
-fn entries_after_the_snapshot_stay_if_the_log_has_its_last_one() {
+fn install_keeps_later_entries_if_log_matches() {
     let (_from, source, _, _to, _) = two();
     let shard = source.shard(id(9)).unwrap();
     let chunks = chunks(&shard);
@@ -125,7 +128,7 @@ fn entries_after_the_snapshot_stay_if_the_log_has_its_last_one() {
 }
 
 #[test]
-fn damaged_missing_swapped_and_foreign_chunks_are_refused() {
+fn corrupt_missing_or_reordered_chunks_are_rejected() {
     let (_from, _source, chunks, _to, target) = two();
     let before = rows(&target.shard(id(9)).unwrap());
     let mut bad = chunks.clone();
@@ -146,11 +149,11 @@ fn damaged_missing_swapped_and_foreign_chunks_are_refused() {
     assert!(matches!(target.shard(id(8)).unwrap().snapshot(), Err(SnapshotError::Empty)));
 }
 
-// Promise heals-itself: A snapshot that is cut off at any point leaves the old rows or the new, and what is kept of it
-// is deleted once it is of no use.
-/// Cuts the power at every write of the log and at every possible remainder of the state.
+// Promise heals-itself: A snapshot install that is interrupted at any point leaves either the old or the new rows, and
+// a partial snapshot is deleted once it is useless.
+/// Simulates a power failure at every step, with every possible prefix of the unflushed state surviving.
 #[test]
-fn an_interrupted_install_leaves_the_old_or_the_new() {
+fn interrupted_install_leaves_old_or_new_rows() {
     let (mut olds, mut news, mut resumed) = (0, 0, 0);
     for stop in 0..8 {
         for dice in 0..7 {
@@ -163,7 +166,7 @@ fn an_interrupted_install_leaves_the_old_or_the_new() {
             }
             if stop >= chunks.len() {
                 match stop - chunks.len() {
-                    // The flush of the new rows, the flush of the switch, the log's reset; or nothing.
+                    // Fail the flush of the new rows, the flush of the switch, the log's reset, or nothing.
                     flush @ 0..2 => to.engine.fail_flush_after(flush as u64),
                     2 => to.disk.set_faults(SimDiskFaults { write_error_after: Some(0), ..SimDiskFaults::default() }),
                     3 => to.disk.set_faults(SimDiskFaults { sync_error_after: Some(0), ..SimDiskFaults::default() }),
@@ -188,9 +191,9 @@ fn an_interrupted_install_leaves_the_old_or_the_new() {
                 assert_eq!(bounds, LogBounds { purged: Some((1, 300)), last: Some((1, 300)) });
                 assert_eq!(shard.rows().applied(), Some(mark(1, 300)));
             }
-            // It goes on with as much as is left, of what had come. Nothing of the other generation is left.
+            // Resume from the chunks that survived. Afterwards no row of the old generation remains.
             let here = go_on(&shard, &chunks).unwrap();
-            assert!(here <= stop, "{here} chunks are here of {stop}");
+            assert!(here <= stop, "{here} of {stop} chunks are stored");
             resumed += usize::from(here > 0);
             if here == 0 {
                 install(&store, &chunks).unwrap();
@@ -204,7 +207,7 @@ fn an_interrupted_install_leaves_the_old_or_the_new() {
     assert!(olds > 10 && news > 10 && resumed > 10, "{olds} old, {news} new, {resumed} resumed");
 }
 
-/// Takes so many chunks in and stops.
+/// Receives the given chunks without finishing, and returns the partial snapshot.
 fn begin(shard: &ShardStore, chunks: &[Bytes]) -> Partial {
     let mut writer = shard.install().unwrap();
     for chunk in chunks {
@@ -212,15 +215,15 @@ fn begin(shard: &ShardStore, chunks: &[Bytes]) -> Partial {
     }
     let taken = writer.taken();
     drop(writer);
-    let partial = shard.partial().expect("it is kept");
+    let partial = shard.partial().expect("the partial snapshot is kept");
     assert_eq!((partial.last, partial.taken), ((1, 300), taken));
     partial
 }
 
-// Promise heals-itself: An interrupted snapshot goes on where it stopped, also after a power cut, and the log that
-// follows it waits.
+// Promise heals-itself: An interrupted snapshot resumes where it stopped, even after a power failure, and the log
+// entries after it are kept.
 #[test]
-fn an_interrupted_snapshot_goes_on_where_it_stopped() {
+fn interrupted_snapshot_resumes_at_next_chunk() {
     let (_from, source, chunks, _to, target) = two();
     let (from, to) = (source.shard(id(9)).unwrap(), target.shard(id(9)).unwrap());
     let mut reader = from.snapshot().unwrap();
@@ -244,7 +247,8 @@ fn an_interrupted_snapshot_goes_on_where_it_stopped() {
     }
     assert_eq!(rows(&from), rows(&to));
     assert_eq!(to.partial(), None);
-    // Chunks that are not this snapshot's, or of which it does not know, are sent from the first on.
+    // If the receiver's progress does not match chunks that this source has read, the transfer restarts at the first
+    // chunk.
     let first = SnapshotProgress::default();
     assert_eq!(snapshot.reader_after(SnapshotProgress { chunks: 1, crc: 7 }).taken(), first);
     assert_eq!(snapshot.reader_after(SnapshotProgress { chunks: 4, crc: 7 }).taken(), first);
@@ -255,13 +259,13 @@ fn an_interrupted_snapshot_goes_on_where_it_stopped() {
 
 // Promise heals-itself.
 #[test]
-fn what_is_kept_of_a_snapshot_goes_with_its_use() {
+fn partial_snapshot_is_deleted_when_no_longer_useful() {
     let (_from, _source, chunks, to, target) = two();
     let shard = target.shard(id(9)).unwrap();
     let empty = keys(&to);
     let partial = begin(&shard, &chunks[..2]);
     assert!(keys(&to) > empty);
-    // One that is being taken in is left alone, and so is one that is another than was looked at.
+    // Abandoning does nothing while the snapshot is being received, or if its progress differs from the caller's.
     let writer = shard.resume(partial).unwrap();
     shard.abandon(partial).unwrap();
     drop(writer);
@@ -271,13 +275,13 @@ fn what_is_kept_of_a_snapshot_goes_with_its_use() {
     assert!(matches!(shard.resume(strange), Err(SnapshotError::NotKept)));
     target.abandon(id(9), partial).unwrap();
     assert_eq!((keys(&to), target.partials().len()), (empty, 0));
-    // A snapshot from its first chunk on is compared with what is here: of two the one that got further.
+    // A restarted transfer keeps one earlier partial snapshot as its base: whichever got further.
     begin(&shard, &chunks[..2]);
     for _ in 0..2 {
         begin(&shard, &chunks[..1]);
         assert!(keys(&to) < empty + 320, "three chunks' rows");
     }
-    // A damaged chunk costs itself; one that cannot be right, all.
+    // A corrupt chunk loses only that chunk, but discarding the snapshot loses all of them.
     let mut writer = shard.resume(shard.partial().unwrap()).unwrap();
     assert!(matches!(writer.write(&chunks[1][1..]), Err(SnapshotError::Chunk { number: 1, .. })));
     drop(writer);
@@ -287,13 +291,13 @@ fn what_is_kept_of_a_snapshot_goes_with_its_use() {
     assert_eq!((shard.partial(), target.partials()), (None, [(id(9), partial)].into()));
     target.abandon(id(9), partial).unwrap();
     assert_eq!((keys(&to), target.partials().len()), (empty, 0));
-    // With the shard it goes too, and what is older than the rows is of no use after a restart.
+    // Removing the shard drops its partial snapshot. So does a restart, if the rows have caught up with the snapshot.
     begin(&shard, &chunks);
     target.remove_shard(id(9)).unwrap();
     assert_eq!(
         keys(&to),
         4,
-        "the store's row, the next keyspace, what the replica had promised, and since when it has left"
+        "only these rows remain: store ids, next keyspace, former replica and leftovers"
     );
     let shard = target.shard(id(9)).unwrap();
     begin(&shard, &chunks[..2]);
@@ -307,7 +311,7 @@ fn what_is_kept_of_a_snapshot_goes_with_its_use() {
     assert_eq!(keys(&again), 300 + 4 + usize::from(store.left().unwrap().is_some()));
 }
 
-/// Takes a snapshot in, up to so many chunks, using what is here; how many had to come.
+/// Transfers up to `max_chunks` chunks of a snapshot, reusing the receiver's rows. Returns how many had to be sent.
 fn take(from: &ShardStore, to: &ShardStore, most: u32) -> u32 {
     let mut reader = from.snapshot_in(100_000).unwrap().reader();
     let (mut writer, mut came) = (to.install().unwrap(), 0);
@@ -327,15 +331,15 @@ fn take(from: &ShardStore, to: &ShardStore, most: u32) -> u32 {
 
 // Promise heals-itself.
 #[test]
-fn chunks_whose_rows_are_here_need_not_come_again() {
+fn chunks_matching_local_rows_are_not_sent() {
     let (_from, source, _, _, _) = two();
     let from = source.shard(id(9)).unwrap();
     let to = Rig::new(WriterMode::Inline);
     let store = to.open();
     let shard = store.shard(id(9)).unwrap();
-    assert!(shard.comparable().is_empty(), "there is nothing yet");
+    assert!(shard.comparable().is_empty(), "the new shard has no rows");
     assert_eq!(take(&from, &shard, 20), 20);
-    // Another leader, later: one row is another, one is gone, and one is new.
+    // A later snapshot, as from another leader: one row is changed, one is deleted, and one is added.
     let gone = Change { table: Table::Event, key: Key::new(b"00000100"), value: None };
     append(&from, &entries(1, 301, 302));
     from.rows().commit(vec![put("00000015", "y"), gone, put("00000999", "z")], mark(1, 301)).unwrap();
@@ -346,15 +350,15 @@ fn chunks_whose_rows_are_here_need_not_come_again() {
     let store = again.open();
     let shard = store.shard(id(9)).unwrap();
     assert!(!shard.comparable().is_empty());
-    // Of 34 chunks the first, two that are others by now, and those that were never here.
+    // Of 34 chunks, only the first, the two changed ones, and those that were never received must be sent.
     let came = take(&from, &shard, u32::MAX);
-    assert!((10..20).contains(&came), "{came} chunks came");
+    assert!((10..20).contains(&came), "{came} chunks were sent");
     assert_eq!(store.partials().len(), 0);
-    // By now it has all of its own, and what changes is little.
+    // Now the receiver has all rows, so a small change needs few chunks.
     append(&from, &entries(1, 302, 303));
     from.rows().commit(vec![put("00000200", "y")], mark(1, 302)).unwrap();
     let came = take(&from, &shard, u32::MAX);
-    assert!(came <= 3, "{came} chunks came");
+    assert!(came <= 3, "{came} chunks were sent");
     let left = usize::from(store.left().unwrap().is_some());
-    assert_eq!(keys(&again), rows(&shard).len() + DIRECTORY + left, "nothing is left of the others");
+    assert_eq!(keys(&again), rows(&shard).len() + DIRECTORY + left, "only the current generation remains");
 }

@@ -1,4 +1,4 @@
-//! A failing disk and a full one.
+//! Tests disks that fail or fill up.
 
 mod common;
 
@@ -15,9 +15,10 @@ fn outcome() -> (Arc<Mutex<Option<bool>>>, hansard_storage::Done) {
     (seen, Box::new(move |outcome| *theirs.lock().unwrap() = Some(outcome.is_ok())))
 }
 
-// Promise damage-is-never-served: A failed fsync is never retried, ends the process, and loses nothing acked.
+// Promise damage-is-never-served: A failed fsync is never retried, terminates the process, and loses nothing that was
+// acked.
 #[test]
-fn a_failed_sync_is_reported_is_fatal_and_is_not_retried() {
+fn failed_sync_is_fatal_and_never_retried() {
     for faults in [
         SimDiskFaults { sync_error_after: Some(0), ..SimDiskFaults::default() },
         SimDiskFaults { write_error_after: Some(0), ..SimDiskFaults::default() },
@@ -34,7 +35,7 @@ fn a_failed_sync_is_reported_is_fatal_and_is_not_retried() {
         store.pump();
         assert_eq!((*first.lock().unwrap(), rig.fatals()), (Some(false), 1));
         assert!(vote.wait().is_err());
-        // The disk works again, the log does not.
+        // The disk works again, but the log stays failed.
         let (second, done) = outcome();
         shard.log().append(&entries(1, 3, 4), done);
         store.pump();
@@ -45,9 +46,10 @@ fn a_failed_sync_is_reported_is_fatal_and_is_not_retried() {
 }
 
 // Promise damage-is-never-served.
-/// After a failed sync the kernel holds what was not written as if it were: a node that starts again must not believe it.
+/// After a failed sync, the kernel treats the unwritten pages as clean. A restarted node must not assume that they are
+/// on disk.
 #[test]
-fn what_a_failed_sync_left_in_memory_is_on_the_disk_after_a_restart() {
+fn restart_rewrites_records_after_failed_sync() {
     for seed in 0..50 {
         let mut rig = Rig::new(WriterMode::Manual);
         rig.disk = hansard_storage::SimDisk::new(seed);
@@ -68,7 +70,7 @@ fn what_a_failed_sync_left_in_memory_is_on_the_disk_after_a_restart() {
     }
 }
 
-/// A disk with room for the ballast and a few segments.
+/// Creates a disk with space for the ballast file and a few segments.
 fn tight() -> Rig {
     let mut rig = Rig::new(WriterMode::Inline);
     rig.options.ballast_bytes = 256 << 10;
@@ -81,7 +83,7 @@ fn tight() -> Rig {
 
 // Promise full-disk-loses-nothing.
 #[test]
-fn a_filling_disk_stops_proposals_first_then_frees_the_ballast() {
+fn filling_disk_stops_proposals_before_freeing_ballast() {
     let rig = tight();
     let store = rig.open();
     assert!(store.accepting() && store.pressure().ballast);
@@ -97,14 +99,14 @@ fn a_filling_disk_stops_proposals_first_then_frees_the_ballast() {
         }
     }
     assert!(stopped_at.is_some_and(|at| at < index));
-    // Votes and what replication brings still fit.
+    // Votes and replicated entries still fit.
     shard.log().save_vote(Vote { term: 2, node: 1, committed: true }).wait().unwrap();
     for _ in 0..10 {
         index += 1;
         append(&shard, &[LogEntry::new(1, index, &[1; 10_000])]);
     }
     assert_eq!(rig.fatals(), 0);
-    // Room comes back with a purge: the ballast is put back, proposals are taken again.
+    // A purge frees space, so the ballast file is recreated and proposals are accepted again.
     apply_to(&shard, 1, index);
     shard.log().purge((1, index)).wait().unwrap();
     store.probe_space();
@@ -115,7 +117,7 @@ fn a_filling_disk_stops_proposals_first_then_frees_the_ballast() {
 
 // Promise full-disk-loses-nothing.
 #[test]
-fn a_node_ends_when_next_to_nothing_is_left_and_does_not_start_so() {
+fn nearly_full_disk_causes_exit_and_prevents_start() {
     let mut rig = tight();
     rig.options.end_below = 64 << 10;
     let store = rig.open();
@@ -126,10 +128,10 @@ fn a_node_ends_when_next_to_nothing_is_left_and_does_not_start_so() {
     };
     leave(10_000);
     assert!(!store.pressure().ballast);
-    assert_eq!(rig.fatals(), 0, "there is what the ballast took");
+    assert_eq!(rig.fatals(), 0, "deleting the ballast freed enough space");
     leave(10_000);
     store.probe_space();
-    assert_eq!(rig.fatals(), 1, "it ends once");
+    assert_eq!(rig.fatals(), 1, "the fatal hook is called once");
     assert!(rig.fatal.lock().unwrap()[0].contains("the disk is full"));
     rig.disk.kill();
     let error = rig.try_open().err().unwrap();
@@ -140,7 +142,7 @@ fn a_node_ends_when_next_to_nothing_is_left_and_does_not_start_so() {
 
 // Promise full-disk-loses-nothing.
 #[test]
-fn a_full_disk_is_fatal_and_loses_nothing_acked() {
+fn full_disk_is_fatal_but_keeps_acked_entries() {
     let mut rig = tight();
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -163,9 +165,9 @@ fn a_full_disk_is_fatal_and_loses_nothing_acked() {
 }
 
 // Promise damage-is-never-served.
-/// A replica that cannot read its own state or log is none: it must not stay and answer errors.
+/// A replica that cannot read its own state or log must exit instead of returning errors.
 #[test]
-fn damage_that_is_read_is_fatal() {
+fn reading_corrupt_state_or_log_is_fatal() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
@@ -177,7 +179,7 @@ fn damage_that_is_read_is_fatal() {
     let rig = Rig::new(WriterMode::Inline);
     let store = rig.open();
     let shard = store.shard(id(1)).unwrap();
-    // Longer than what is kept in memory, so that the first entry is read from the disk.
+    // Write more than the cache holds, so that the first entry is read from the disk.
     for index in 1..=120 {
         append(&shard, &[LogEntry::new(1, index, &[1; 3_000])]);
     }

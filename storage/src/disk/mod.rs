@@ -68,7 +68,7 @@ pub trait Disk: Send + Sync + 'static {
     ///
     /// # Errors
     /// Fails if the disk is full or fails. A partial file may remain.
-    fn create(&self, name: &str, len: u64, rest: &dyn Fn(Duration)) -> io::Result<Arc<dyn DiskFile>>;
+    fn create(&self, name: &str, len: u64, throttle: &dyn Fn(Duration)) -> io::Result<Arc<dyn DiskFile>>;
 
     /// Opens a file for reading and writing.
     ///

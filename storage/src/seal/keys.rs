@@ -9,9 +9,9 @@ use aws_lc_rs::digest::{Context, SHA256};
 /// The size of a key.
 pub const KEY_BYTES: usize = 32;
 /// The maximum number of keys in a key file, which allows for years of monthly rotation.
-const MOST_KEYS: usize = 100;
+const MAX_KEYS: usize = 100;
 /// The prefix of each key's line in the key file.
-const LINE: &str = "hansard-cluster-key";
+const LINE_PREFIX: &str = "hansard-cluster-key";
 const COMMENT: &str = "\
 # Hansard cluster keys for encryption at rest. Keep this file secret: it decrypts every node's disk. Without it, the data is unreadable.
 # All nodes use the same file. The first key encrypts new data; the others decrypt older data. To keep a copy, run: hansard key escrow
@@ -53,7 +53,7 @@ pub enum KeyError {
     Empty,
     /// The key file contains too many keys.
     #[error(
-        "the cluster key file has more than {MOST_KEYS} keys: remove the keys that `hansard key check` reports as \
+        "the cluster key file has more than {MAX_KEYS} keys: remove the keys that `hansard key check` reports as \
          unused on every node, and that no backup needs"
     )]
     TooMany,
@@ -69,7 +69,7 @@ impl ClusterKey {
     /// Creates a key from random bytes.
     pub fn new(secret: [u8; KEY_BYTES]) -> Self {
         let mut hash = Context::new(&SHA256);
-        hash.update(LINE.as_bytes());
+        hash.update(LINE_PREFIX.as_bytes());
         hash.update(&secret);
         let id = *hash.finish().as_ref().first_chunk().expect("a hash has 32 bytes");
         Self { id: KeyId(id), secret }
@@ -105,7 +105,7 @@ impl Keyring {
     pub fn with(mut self, key: ClusterKey) -> Result<Self, KeyError> {
         self.keys.retain(|known| known.id != key.id);
         self.keys.insert(0, key);
-        if self.keys.len() > MOST_KEYS { Err(KeyError::TooMany) } else { Ok(self) }
+        if self.keys.len() > MAX_KEYS { Err(KeyError::TooMany) } else { Ok(self) }
     }
 
     /// Parses the text of a key file.
@@ -126,7 +126,7 @@ impl Keyring {
         }
         match keys.len() {
             0 => Err(KeyError::Empty),
-            len if len > MOST_KEYS => Err(KeyError::TooMany),
+            len if len > MAX_KEYS => Err(KeyError::TooMany),
             _ => Ok(Self { keys }),
         }
     }
@@ -134,7 +134,7 @@ impl Keyring {
     /// Formats the keys as the text of a key file.
     pub fn text(&self) -> String {
         let hex = |key: &ClusterKey| key.secret.iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-        let lines = self.keys.iter().map(|key| format!("{LINE} {} {}\n", key.id, hex(key)));
+        let lines = self.keys.iter().map(|key| format!("{LINE_PREFIX} {} {}\n", key.id, hex(key)));
         std::iter::once(COMMENT.to_owned()).chain(lines).collect()
     }
 
@@ -156,7 +156,7 @@ impl Keyring {
 
 fn read_line(line: &str) -> Option<ClusterKey> {
     let mut words = line.split_ascii_whitespace();
-    let (LINE, id, hex, None) = (words.next()?, words.next()?, words.next()?, words.next()) else { return None };
+    let (LINE_PREFIX, id, hex, None) = (words.next()?, words.next()?, words.next()?, words.next()) else { return None };
     let mut secret = [0; KEY_BYTES];
     if hex.len() != 2 * KEY_BYTES || !hex.is_ascii() {
         return None;

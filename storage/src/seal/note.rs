@@ -71,7 +71,7 @@ mod tests {
         let note = Note { keys: [KeyId([1, 2, 3, 4]), KeyId([0xff; 4])].into(), clear: true };
         note.write(&disk).unwrap();
         assert_eq!(Note::read(&disk).unwrap(), Some(note));
-        disk.replace(FILE, b"hansard sealed 1\n0102").unwrap();
+        disk.replace(FILE, format!("{KEY_LIST_HEADER}\n0102").as_bytes()).unwrap();
         assert!(Note::read(&disk).is_err());
     }
 }

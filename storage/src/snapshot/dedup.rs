@@ -54,7 +54,7 @@ pub(crate) fn same_chunk(store: &ShardStore, print: &ChunkPrint) -> Result<Optio
         let view = RowsView::of_keyspace(&store.rows.tables, keyspace);
         let mut chunk = ChunkBuilder::new(print.number, None, CHUNK_BYTES);
         let mut fits = true;
-        view.from(&print.first, &mut |row, value| {
+        view.scan_from(&print.first, &mut |row, value| {
             if row > &print.last[..] {
                 return false;
             }

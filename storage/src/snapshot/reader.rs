@@ -109,7 +109,7 @@ impl SnapshotReader {
         let mut builder =
             ChunkBuilder::new(number, (number == 0).then_some(&self.source.mark), self.source.chunk_bytes);
         let (mut next, mut too_long) = (None, None);
-        self.source.view.from(start, &mut |row, value| {
+        self.source.view.scan_from(start, &mut |row, value| {
             if bug::is(Bug::DedupNotInSnapshot) && row[0] == Table::Dedup as u8 {
                 return true;
             }

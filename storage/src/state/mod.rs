@@ -207,7 +207,7 @@ impl RowsView {
 
     /// Visits all rows from the table-prefixed key `start` (inclusive), in order. The visited keys are table-prefixed
     /// too.
-    pub(crate) fn from(&self, start: &[u8], visit: &mut dyn FnMut(&[u8], &[u8]) -> bool) -> Result<(), StoreError> {
+    pub(crate) fn scan_from(&self, start: &[u8], visit: &mut dyn FnMut(&[u8], &[u8]) -> bool) -> Result<(), StoreError> {
         let mut from = directory::keyspace_start(self.keyspace);
         from.extend_from_slice(start);
         let to = directory::keyspace_start(self.keyspace + 1);

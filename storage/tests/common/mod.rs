@@ -1,4 +1,4 @@
-//! A store on simulated or real ground, and small helpers.
+//! Helpers that open a store on a simulated or real disk.
 #![allow(dead_code, reason = "each test binary uses its part")]
 
 use std::path::Path;
@@ -14,7 +14,7 @@ use hansard_storage::{
 pub(crate) const FRESH: FreshIdentity = FreshIdentity { store: [7; 16], node: 42 };
 pub(crate) const CURRENT: &str = "log/0000000000000001.seg";
 
-/// Simulated disk and engine, which outlive the store.
+/// A simulated disk and engine, which outlive the store so that it can be reopened.
 pub(crate) struct Rig {
     pub(crate) disk: SimDisk,
     pub(crate) engine: SimEngine,
@@ -53,7 +53,7 @@ impl Rig {
         self.try_open().unwrap()
     }
 
-    /// A power cut: what `dice` says of the unflushed state stays.
+    /// Simulates a power failure. `seed` decides how much of the unflushed state survives.
     pub(crate) fn power_cut(&mut self, dice: u64) {
         self.disk.crash();
         self.engine = self.engine.crash(dice);
@@ -76,7 +76,7 @@ pub(crate) fn ignore() -> Done {
     Box::new(|outcome| outcome.unwrap())
 }
 
-/// Appends and waits for the sync.
+/// Appends entries and waits until they are durable.
 pub(crate) fn append(shard: &ShardStore, entries: &[LogEntry]) {
     let (sender, receiver) = std::sync::mpsc::channel();
     shard.log().append(entries, Box::new(move |outcome| sender.send(outcome).unwrap()));
