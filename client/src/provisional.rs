@@ -1,4 +1,5 @@
-//! Keeps changes whose ack was provisional, and sends them again if a failover loses them (docs/operate/offices/durability.md).
+//! Keeps changes whose ack was provisional, and sends them again if a failover loses them. See
+//! docs/operate/offices/durability.md.
 
 use std::{
     collections::BTreeMap,

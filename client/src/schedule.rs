@@ -39,8 +39,8 @@ impl Client {
         required(response.commit, "commit")
     }
 
-    /// Confirms a message that a failover put on hold (`SCHEDULE_UNCONFIRMED`). It is scheduled again for its time, or sent
-    /// now if that has passed. Repeating the call sends no second message.
+    /// Confirms a message that a failover put on hold (`SCHEDULE_UNCONFIRMED`). It is scheduled again for its original
+    /// time, or sent now if that has passed. Repeating the call sends no second message.
     pub async fn confirm_scheduled(&self, held: &ScheduledMessage) -> Result<Commit, ClientError> {
         let erased = || ClientError::Invalid("the text of this message was erased; write it again".into());
         let Event { text, thread_seq, mentions, mention_all, mention_groups, .. } =
