@@ -17,17 +17,17 @@ pub fn time_us(name: &str, at: Option<prost_types::Timestamp>) -> Checked<i64> {
 }
 
 /// Validates the case number and the reason of an audited access. Both are required.
-pub fn look(look: Option<v1::Look>) -> Checked<v1::Look> {
-    let look = look.unwrap_or_default();
-    for (name, value, what) in [("look.case", &look.case, "a case number"), ("look.reason", &look.reason, "a reason")] {
+pub fn look(access: Option<v1::Look>) -> Checked<v1::Look> {
+    let access = access.unwrap_or_default();
+    for (name, value, what) in [("look.case", &access.case, "a case number"), ("look.reason", &access.reason, "a reason")] {
         if value.trim().is_empty() {
             let text = format!("`{name}` is missing: every audited access requires {what}");
             return Err(field(reason::INVALID_ARGUMENT, name, text));
         }
     }
-    fields::line("look.case", &look.case, MAX_CASE_BYTES)?;
-    fields::why(&look.reason)?;
-    Ok(look)
+    fields::line("look.case", &access.case, MAX_CASE_BYTES)?;
+    fields::why(&access.reason)?;
+    Ok(access)
 }
 
 /// Parses the shard id in the field `name`.

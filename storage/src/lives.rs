@@ -91,9 +91,9 @@ impl Lives {
             if lives.noted.last_key_value().is_some_and(|(last, _)| *last >= node) {
                 return Err(CodecError::Range);
             }
-            let (life, synced) = (life(&mut cursor)?, cursor.u64()?);
+            let (incarnation, synced) = (life(&mut cursor)?, cursor.u64()?);
             let address = String::from_utf8(cursor.prefixed()?.to_vec()).map_err(|_| CodecError::Range)?;
-            lives.noted.insert(node, Noted { life, synced, address });
+            lives.noted.insert(node, Noted { life: incarnation, synced, address });
         }
         let crc = cursor.u32()?;
         cursor.finish()?;

@@ -85,7 +85,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
         Ok(())
     })?;
     let log = Arc::new(scanned.start()?);
-    let found = log.synced();
+    let last_lsn = log.synced();
     let next = directory::next_keyspace(engine.as_ref()).map_err(unreadable)?;
     let forgetting = directory::forgetting(engine.as_ref()).map_err(unreadable)?;
     let tables =
@@ -104,7 +104,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, O
     let inner = Inner {
         identity: file,
         lives,
-        found,
+        found: last_lsn,
         disk,
         log,
         tables,

@@ -152,32 +152,32 @@ pub fn contact_ask(number: u64, ask: Ask) -> v1::ContactAsk {
 }
 
 /// Converts an approval request.
-pub fn act(number: u64, act: Act) -> v1::Act {
+pub fn act(number: u64, request: Act) -> v1::Act {
     v1::Act {
         id: number.to_string(),
-        what: Some(v1::Deed { deed: deed(act.deed) }),
-        set_office: if let Deed::SetOffice(plan) = &act.deed { Some(super::office::planned(plan)) } else { None },
-        strict: if let Deed::SetOffice(plan) = &act.deed { plan.strict } else { None },
-        rescue: match act.deed {
+        what: Some(v1::Deed { deed: deed(request.deed) }),
+        set_office: if let Deed::SetOffice(plan) = &request.deed { Some(super::office::planned(plan)) } else { None },
+        strict: if let Deed::SetOffice(plan) = &request.deed { plan.strict } else { None },
+        rescue: match request.deed {
             Deed::Rescue { site, gone } => Some(v1::Rescue { office: site.as_str().to_owned(), gone }),
             _ => None,
         },
-        asked_by: named(act.asked_by),
-        asked: optional_timestamp(act.asked_us),
-        alone_at: optional_timestamp(act.alone_us),
-        state: match act.state {
+        asked_by: named(request.asked_by),
+        asked: optional_timestamp(request.asked_us),
+        alone_at: optional_timestamp(request.alone_us),
+        state: match request.state {
             ActState::Used => ActState::Done as i32,
             state => state as i32,
         },
-        ended_by: named(act.ended_by),
-        ended: optional_timestamp(act.ended_us),
+        ended_by: named(request.ended_by),
+        ended: optional_timestamp(request.ended_us),
     }
 }
 
 /// Converts the change that an approval request makes. Returns `None` for changes that have their own field in
 /// `v1::Act`.
-fn deed(deed: Deed) -> Option<v1::deed::Deed> {
-    Some(match deed {
+fn deed(change: Deed) -> Option<v1::deed::Deed> {
+    Some(match change {
         Deed::SetOffice(_) | Deed::Rescue { .. } => return None,
         Deed::SetOperator { person, operator } => {
             v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
