@@ -63,8 +63,8 @@ impl Plan {
         by_ramp.chain(by_day).map(|change| change as u64 + MARGIN_US).min().filter(|change| *change < duration)
     }
 
-    /// Returns a user's next candidate time for an action. Candidates occur at the run's peak rate, and [`Self::should_act`]
-    /// thins them out.
+    /// Returns a user's next candidate time for an action. Candidates occur at the run's peak rate, and
+    /// [`Self::should_act`] thins them out.
     pub(crate) fn next_action(&self, person: u32, time: u64) -> u64 {
         let mean = self.habit(person).think.0 as f64 / self.activity.peak().max(1e-6);
         time.saturating_add(self.dice(Draw::Pause, person, time).exponential(mean))
