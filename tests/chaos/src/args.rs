@@ -1,10 +1,10 @@
-//! What can be asked for.
+//! The command-line arguments.
 
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
 
-/// Runs a cluster of real processes under faults, and proves from histories what it kept.
+/// Runs a cluster of real processes under faults, and checks its guarantees against the recorded histories.
 #[derive(Debug, Parser)]
 pub(crate) struct Arguments {
     #[command(subcommand)]
@@ -13,17 +13,17 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Load, faults, heal, check; the last line is the verdict. Needs root.
+    /// Apply load, inject faults, repair them and check the result. The last line is the verdict. Needs root.
     Run(Run),
     /// Send messages to an existing cluster at a steady rate, and write the clients' histories.
     Load(Load),
-    /// Write the record of a stopped node as a history.
+    /// Write the audit log of a stopped node as a history.
     Dump(Dump),
-    /// Open the data of a stopped node as it does, and say what it holds.
+    /// Open the data of a stopped node as the node would, and print a summary of its shards.
     Inspect(Inspect),
-    /// Carry frames between two TAP interfaces, late.
+    /// Relay frames between two TAP interfaces with a delay.
     Carry(Carry),
-    /// Remove what a run that was killed has left on this machine.
+    /// Remove everything that a killed run left on this machine.
     Clean(Place),
 }
 
@@ -49,10 +49,10 @@ pub(crate) struct Load {
     pub(crate) out: PathBuf,
 }
 
-/// Where a run's volumes, logs and histories are.
+/// The location of a run's volumes, logs and histories.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Place {
-    /// A directory on a disk with some 30 GB to spare.
+    /// A directory on a disk with about 30 GB free.
     #[arg(long, default_value = "/var/tmp/hansard-chaos", env = "CHAOS_DIR", value_name = "DIR")]
     pub(crate) directory: PathBuf,
 }
@@ -64,38 +64,37 @@ pub(crate) struct Run {
     /// The program under test.
     #[arg(long, value_name = "FILE")]
     pub(crate) hansard: PathBuf,
-    /// How long faults are planned for.
+    /// How long to inject faults for.
     #[arg(long, default_value_t = 3.0)]
     pub(crate) minutes: f64,
-    /// What the schedule is drawn from [default: the clock].
+    /// The seed of the fault schedule [default: derived from the clock].
     #[arg(long, env = "SEED")]
     pub(crate) seed: Option<u64>,
     /// Seconds from one fault to the next.
     #[arg(long, default_value_t = 5.0)]
     pub(crate) every: f64,
-    /// Messages that the senders try to send per second, all together.
+    /// The total number of messages that the senders try to send per second.
     #[arg(long, default_value_t = 400, env = "RATE")]
     pub(crate) rate: u64,
-    /// Not many kinds at once, but one again and again, each as soon as the cluster is well again; or `corruption`,
-    /// or `offices`.
+    /// Repeat one kind of fault as fast as the cluster recovers, or run the `corruption` or `offices` campaign.
     #[arg(long, env = "CAMPAIGN", value_name = "KIND")]
     pub(crate) campaign: Option<String>,
-    /// A campaign ends after so many faults, or after its minutes.
+    /// End a campaign after this many faults, unless its time runs out first.
     #[arg(long, default_value_t = u64::MAX, env = "COUNT", hide_default_value = true)]
     pub(crate) count: u64,
-    /// The shortest cut of the campaign `offices`, in seconds.
+    /// The shortest isolation in the `offices` campaign, in seconds.
     #[arg(long, default_value_t = 60, env = "SHORTEST_CUT")]
     pub(crate) shortest_cut: u64,
-    /// Its longest. The offices' lease ends half way between the two.
+    /// The longest isolation, in seconds. The offices' lease is halfway between the shortest and the longest.
     #[arg(long, default_value_t = 300, env = "LONGEST_CUT")]
     pub(crate) longest_cut: u64,
     /// Only these kinds of faults, separated by commas [default: all].
     #[arg(long, value_delimiter = ',', env = "ONLY")]
     pub(crate) only: Vec<String>,
-    /// Kinds that may fail to take hold, separated by commas.
+    /// Kinds of faults that are allowed to have no effect, separated by commas.
     #[arg(long, value_delimiter = ',', env = "ALLOW_SKIP")]
     pub(crate) allow_skip: Vec<String>,
-    /// How often the leader of most shards is killed in a cluster that is well, to measure how soon it is replaced.
+    /// How many times to kill the node that leads the most shards in a healthy cluster, to measure the failover time.
     #[arg(long, default_value_t = 5)]
     pub(crate) drills: u32,
 }
@@ -105,28 +104,28 @@ pub(crate) struct Dump {
     /// The node's data directory.
     #[arg(long, value_name = "DIR")]
     pub(crate) data: PathBuf,
-    /// The name that the history gets.
+    /// The name of the history.
     #[arg(long)]
     pub(crate) name: String,
-    /// Where the history goes.
+    /// The directory for the history.
     #[arg(long, value_name = "DIR")]
     pub(crate) out: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Inspect {
-    /// The node's data directory, which is changed as a start of the node would change it.
+    /// The node's data directory. It is modified in the same way as by starting the node.
     #[arg(long, value_name = "DIR")]
     pub(crate) data: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Carry {
-    /// How long frames are held, each way.
+    /// The delay in each direction.
     #[arg(long)]
     pub(crate) delay_ms: u64,
-    /// One interface.
+    /// The first interface.
     pub(crate) from: String,
-    /// The other.
+    /// The second interface.
     pub(crate) to: String,
 }

@@ -1,5 +1,5 @@
-//! A cluster of one node beside that of the run, made from its backups or from what is left of its disks. It knows no
-//! other node, and is gone once it has shown what came back.
+//! A separate single-node cluster, built from the main cluster's backups or surviving disks. It knows no other node,
+//! and is removed once the restored data is verified.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,24 +18,23 @@ use crate::ledger::{Acked, Said};
 use crate::rig::{BESIDE, Rig, router_address, router_text, router_url};
 use crate::slot::{FAKETIME, PORTS, listens};
 
-/// Its network namespace.
+/// The name of its network namespace.
 pub(crate) const NAME: &str = "beside";
-/// How long a restore may take, and the cluster to serve, on a machine that is busy with the run.
+/// The time allowed for a restore, and for the cluster to start serving, on a machine that is busy with the run.
 const PATIENCE: Duration = Duration::from_secs(600);
-/// By how much its clock is ahead, if it is: far more than texts are kept.
+/// The offset of a clock that is ahead. It is far longer than the retention period.
 const AHEAD: &str = "+730d";
-/// How long the node has to erase what it takes for due, or to delete files: some of its rounds.
+/// How long to let the node run, so that its erasure and file cleanup tasks complete several rounds.
 const ROUNDS: Duration = Duration::from_secs(8);
-/// How old the notes of uploads are made: older than any file stays that is in no message.
+/// The age given to upload markers. It exceeds the time for which unsent files are kept.
 const STALE: Duration = Duration::from_secs(3 * 86_400);
 
-/// See the module.
 pub(crate) struct Beside {
     folder: PathBuf,
 }
 
 impl Beside {
-    /// With nothing in it.
+    /// Creates an empty directory with the configuration of a node and a router.
     pub(crate) fn new(rig: &Rig) -> Result<Self> {
         let folder = rig.paths.root.join(NAME);
         if folder.exists() {
@@ -54,12 +53,12 @@ impl Beside {
         Ok(beside)
     }
 
-    /// A place for something of its own.
+    /// Returns a path inside the cluster's directory.
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.join(name)
     }
 
-    /// Runs a command that makes its node: the exit code, and what it said.
+    /// Runs a `hansard` command that creates the node's data. Returns the exit code and the output.
     pub(crate) fn make(&self, rig: &Rig, words: &[&str]) -> Result<(Option<i32>, String)> {
         let words = [words, &["--by", "Ann", "--by", "Ben", "--keep-tokens"]].concat();
         let process = Process { log: self.path("said"), ..self.process(rig, &words, "node") };
@@ -75,7 +74,7 @@ impl Beside {
         Ok((status.code(), fs::read_to_string(&process.log)?))
     }
 
-    /// Starts it, with a clock that is years `ahead` or with a right one, and looks for what was acked.
+    /// Starts the cluster and checks that it has the acked data. With `ahead`, the node's clock is two years ahead.
     pub(crate) fn show(&self, rig: &Rig, acked: &Acked, ahead: bool) -> Result<()> {
         self.copy_files(rig, acked)?;
         let [node, router] = ["node", "router"].map(|role| self.process(rig, &[role, "--exit-with-parent"], role));
@@ -86,7 +85,7 @@ impl Beside {
         }
         let shown = node.start().and(router.start()).and_then(|()| rig.block_on(look(rig, acked)));
         router.kill().and(node.kill())?;
-        shown.with_context(|| format!("its node said last: {}", node.last_words()))
+        shown.with_context(|| format!("the node's last log line: {}", node.last_words()))
     }
 
     fn process(&self, rig: &Rig, words: &[&str], role: &str) -> Process {
@@ -102,11 +101,11 @@ impl Beside {
         }
     }
 
-    /// Gives it the store of files as a replication leaves it that deletes nothing: all that was ever sent is noted as
-    /// an upload of long ago.
+    /// Copies the file store as a replication without deletes would leave it: every sent file still has an old upload
+    /// marker.
     fn copy_files(&self, rig: &Rig, acked: &Acked) -> Result<()> {
         let store = self.path("files");
-        // Some of it goes while it is copied.
+        // Some files are deleted during the copy, so errors are ignored.
         attempt(&format!("cp -a {} {}", rig.paths.files.display(), store.display()));
         let Some(sent) = &acked.files else { return Ok(()) };
         let notes = store.join("uploads").join(&sent.oldest.sender);
@@ -123,7 +122,7 @@ impl Beside {
 
 impl Drop for Beside {
     fn drop(&mut self) {
-        // What is left is removed by the next one.
+        // The next instance removes any leftovers.
         let _ = fs::remove_dir_all(&self.folder);
     }
 }
@@ -132,13 +131,13 @@ fn below(folder: &Path) -> Vec<PathBuf> {
     fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
 }
 
-/// All that was acked is there and stays, and rooms go on beyond all seqs that were given out.
+/// Checks that the acked data is present and stays so, and that no room reuses a seq.
 async fn look(rig: &Rig, acked: &Acked) -> Result<()> {
     let config = Config::new(vec![router_url(BESIDE)], rig.issuer.token("sender0", &[])?);
     let client = Client::connect(Config { connect_deadline: PATIENCE, deadline: PATIENCE, ..config }).await?;
     for (room, given) in rig.ledger.now().rooms {
-        let seq = client.send(&room, "it goes on").await?.seq;
-        ensure!(seq > given.newest.seq, "seq {seq} of room {room} is given out twice");
+        let seq = client.send(&room, "a new message").await?.seq;
+        ensure!(seq > given.newest.seq, "seq {seq} of room {room} was assigned twice");
     }
     tokio::time::sleep(ROUNDS).await;
     for (room, ends) in &acked.rooms {

@@ -1,11 +1,11 @@
-//! When no fault was at work. What is promised within a time is promised where nodes hear each other.
+//! Tracks when faults were active. Time guarantees apply only while the nodes can reach each other.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// How long after a fault the cluster may be busy with it, in nanoseconds: leaders are elected, and links made anew.
+/// The time that the cluster may need after a fault to elect leaders and reconnect links, in nanoseconds.
 const SETTLE: u64 = 3_000_000_000;
 
-/// Notes each fault. Times are the histories'.
+/// The start and end of each fault, on the clock of the histories.
 #[derive(Debug, Default)]
 pub(crate) struct Calm(Mutex<Vec<(u64, u64)>>);
 
@@ -14,19 +14,19 @@ impl Calm {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A fault begins; its number.
+    /// Records the start of a fault, and returns its index.
     pub(crate) fn disturb(&self, now: u64) -> usize {
         let mut faults = self.faults();
         faults.push((now, u64::MAX));
         faults.len() - 1
     }
 
-    /// It is healed.
+    /// Records the end of a fault.
     pub(crate) fn restore(&self, fault: usize, now: u64) {
         self.faults()[fault].1 = now;
     }
 
-    /// Whether nothing disturbed the cluster all the while.
+    /// Whether the cluster was undisturbed for the entire period.
     pub(crate) fn lasted(&self, from: u64, to: u64) -> bool {
         let disturbed = |(begun, healed): &(u64, u64)| *begun <= to && healed.saturating_add(SETTLE) >= from;
         !self.faults().iter().any(disturbed)
@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fault_disturbs_from_its_begin_until_the_cluster_has_settled() {
+    fn fault_period_lasts_until_cluster_has_settled() {
         let calm = Calm::default();
         assert!(calm.lasted(0, u64::MAX));
         let fault = calm.disturb(50);

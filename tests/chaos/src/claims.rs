@@ -1,6 +1,6 @@
-//! Who has hands on what: a fault has what it breaks to itself, be it a node's process and disk, a router, the line to
-//! a site, a clock, or what is filtered between two hosts. So none heals what another one still breaks, and none finds
-//! that it is broken already.
+//! Gives each fault exclusive use of the resources that it breaks: a node's process and disk, a router, a site's WAN
+//! link, a clock, or a filter between two hosts. So no fault repairs a resource that another is still breaking, or
+//! finds it already broken.
 
 use std::collections::BTreeSet;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
@@ -8,39 +8,40 @@ use std::time::{Duration, Instant};
 
 use crate::host::network::{Filter, SITES};
 
-/// What a fault must have to itself, and the numbers that it is given.
+/// The resources that a fault needs exclusively. Each variant determines the numbers that the fault receives.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Needs {
-    /// Nothing; no numbers.
+    /// No resources, and no numbers.
     Nothing,
-    /// A node that serves.
+    /// One serving node.
     Node,
-    /// All nodes; the numbers of those that serve.
+    /// All nodes. The fault receives the numbers of the serving nodes.
     Everything,
-    /// A router.
+    /// One router.
     Router,
-    /// The clock of a node that serves, while most clocks are right; the node, which others may strike meanwhile.
+    /// The clock of a serving node, provided that a majority of clocks stays correct. Other faults may still use the
+    /// node.
     Clock,
-    /// The line that joins a site to the others; the site.
+    /// The WAN link of a site. The fault receives the site's number.
     Line,
-    /// A filter between two nodes that serve; both.
+    /// A filter between two serving nodes. The fault receives both numbers.
     Link(Filter),
-    /// A filter between a node that serves and everybody else; the node.
+    /// A filter between one serving node and all other hosts. The fault receives the node's number.
     Links(Filter),
-    /// A filter between all that is at a site and everybody else; the site.
+    /// A filter between the hosts of a site and all other hosts. The fault receives the site's number.
     Border(Filter),
 }
 
-/// What only one has hands on at a time. Hosts are nodes first, then routers.
+/// A resource that only one claim can hold at a time. Hosts are numbered with nodes first, then routers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
     Node(usize),
     Router(usize),
     Clock(usize),
-    /// Leave for a clock to be wrong.
+    /// A permit for one clock to be wrong.
     Wrong(usize),
     Line(usize),
-    /// What one filter does between two hosts, in either direction; the smaller number first.
+    /// One filter between two hosts, in both directions. The smaller host number comes first.
     Filtered(Filter, usize, usize),
 }
 
@@ -50,10 +51,10 @@ impl Place {
     }
 }
 
-/// Clocks that are wrong at a time: of five nodes the fewer.
+/// The maximum number of wrong clocks: a minority of five nodes.
 const WRONG_CLOCKS: usize = 2;
 
-/// A way to have what is needed.
+/// A set of resources that would satisfy a fault's needs.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Way {
     numbers: Vec<usize>,
@@ -63,24 +64,24 @@ struct Way {
 #[derive(Debug)]
 struct State {
     taken: BTreeSet<Place>,
-    /// Nodes that serve, and may be struck.
+    /// Whether each node is serving, and so can be a fault's target.
     serving: Vec<bool>,
     /// The site of each host.
     sites: Vec<usize>,
-    /// How many wait for all nodes: nobody else takes one meanwhile.
+    /// The number of callers that wait for all nodes. While there are any, single nodes are not handed out.
     want_all: usize,
-    /// Who waits for one certain node: whoever can do with any other leaves it to them.
+    /// The specific nodes that callers wait for. Callers that accept any node skip these.
     wanted: Vec<usize>,
 }
 
-/// Hands on nodes, routers and what is between them.
+/// Tracks which nodes, routers and links are claimed.
 #[derive(Debug)]
 pub(crate) struct Claims {
     state: Mutex<State>,
     changed: Condvar,
 }
 
-/// Hands on something, until it is dropped.
+/// Exclusive use of some resources, released on drop.
 #[derive(Debug)]
 pub(crate) struct Claim<'a> {
     claims: &'a Claims,
@@ -88,7 +89,8 @@ pub(crate) struct Claim<'a> {
 }
 
 impl Claims {
-    /// `sites`: the site of each host, nodes first. So many of these are nodes, of which the first so many serve.
+    /// `sites` gives the site of each host, nodes first. The first `nodes` hosts are nodes, of which the first
+    /// `serving` are serving.
     pub(crate) fn new(sites: Vec<usize>, nodes: usize, serving: usize) -> Self {
         let serving = (0..nodes).map(|node| node < serving).collect();
         let state = State { taken: BTreeSet::new(), serving, sites, want_all: 0, wanted: vec![] };
@@ -99,19 +101,17 @@ impl Claims {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Says whether a node serves.
     pub(crate) fn set_serving(&self, node: usize, serving: bool) {
         self.state().serving[node] = serving;
         self.changed.notify_all();
     }
 
-    /// Whether a node serves.
     pub(crate) fn serves(&self, node: usize) -> bool {
         self.state().serving[node]
     }
 
-    /// Takes what is needed: of the ways in which all is free, the one at which counting from `first` comes by first.
-    /// Waits while there is none.
+    /// Claims the first free candidate that satisfies `needs`, starting the search at index `first`. Waits while there
+    /// is none.
     pub(crate) fn take(&self, needs: Needs, first: usize, within: Duration) -> Option<Claim<'_>> {
         let wants_all = usize::from(needs == Needs::Everything);
         self.state().want_all += wants_all;
@@ -126,24 +126,25 @@ impl Claims {
         claim
     }
 
-    /// Takes this one node, whether it serves or not, as soon as whoever has it lets go.
+    /// Claims a specific node, serving or not, as soon as it is released.
     pub(crate) fn take_node(&self, node: usize, within: Duration) -> Option<Claim<'_>> {
         self.state().wanted.push(node);
         let claim = self.wait(within, |state| state.node(node).filter(|_| state.want_all == 0));
         let mut state = self.state();
-        let place = state.wanted.iter().position(|wanted| *wanted == node).expect("who waits is on the list");
+        let place = state.wanted.iter().position(|wanted| *wanted == node).expect("the waiter is on the list");
         state.wanted.swap_remove(place);
         drop(state);
         self.changed.notify_all();
         claim
     }
 
-    /// Takes a node at once if it is free.
+    /// Claims a node only if it is free now.
     pub(crate) fn try_take(&self, node: usize) -> Option<Claim<'_>> {
         self.take_first(node, Duration::ZERO)
     }
 
-    /// Takes this one node before those who wait for all: they may wait for what the taker has already.
+    /// Claims a specific node ahead of callers that wait for all nodes, because they may be waiting for a node that
+    /// this caller holds.
     pub(crate) fn take_first(&self, node: usize, within: Duration) -> Option<Claim<'_>> {
         self.wait(within, |state| state.node(node))
     }
@@ -163,13 +164,13 @@ impl Claims {
 }
 
 impl State {
-    /// A node, if it is free.
+    /// Returns the candidate for a node, if the node is free.
     fn node(&self, node: usize) -> Option<Way> {
         let place = Place::Node(node);
         (!self.taken.contains(&place)).then(|| Way { numbers: vec![node], places: vec![place] })
     }
 
-    /// All ways to have what is needed, whatever is taken.
+    /// Returns all candidates that satisfy `needs`, including those that are taken.
     fn ways(&self, needs: Needs) -> Vec<Way> {
         let (hosts, nodes) = (0..self.sites.len(), 0..self.serving.len());
         let serving: Vec<usize> = nodes.clone().filter(|node| self.serving[*node]).collect();
@@ -214,7 +215,7 @@ impl State {
 }
 
 impl Claim<'_> {
-    /// The numbers of what is claimed: nodes, a router or a site.
+    /// The numbers of the claimed nodes, router or site.
     pub(crate) fn numbers(&self) -> &[usize] {
         &self.way.numbers
     }
@@ -235,7 +236,7 @@ impl Drop for Claim<'_> {
 mod tests {
     use super::*;
 
-    /// Six nodes and two routers at three sites in turn; five of the nodes serve.
+    /// Six nodes and two routers, assigned to three sites in rotation. Five of the nodes are serving.
     fn claims() -> Claims {
         Claims::new(vec![0, 1, 2, 0, 1, 2, 0, 1], 6, 5)
     }
@@ -245,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_is_claimed_once_and_the_next_free_one_is_found() {
+    fn claimed_node_is_skipped_for_next_free_node() {
         let claims = Claims::new(vec![0, 1, 2], 3, 2);
         let first = take(&claims, Needs::Node, 1).unwrap();
         assert_eq!(first.numbers(), [1]);
@@ -259,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_lines_get_a_site_each_and_a_fourth_waits_until_one_is_healed() {
+    fn fourth_wan_link_claim_waits_for_a_release() {
         let claims = claims();
         let mut held: Vec<Claim<'_>> = (0..3).map(|_| take(&claims, Needs::Line, 4).unwrap()).collect();
         let sites: Vec<&[usize]> = held.iter().map(Claim::numbers).collect();
@@ -274,7 +275,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_nodes_only_one_fault_holds_a_filter_in_either_direction() {
+    fn link_claim_is_exclusive_in_both_directions() {
         let claims = claims();
         let first = take(&claims, Needs::Link(Filter::Cut), 0).unwrap();
         assert_eq!(first.numbers(), [0, 1]);
@@ -283,13 +284,13 @@ mod tests {
         let pairs = others.iter().chain([&first]).map(|claim| claim.numbers().iter().copied().collect());
         assert_eq!(pairs.collect::<BTreeSet<BTreeSet<usize>>>().len(), 10, "each pair of five nodes once");
         assert!(take(&claims, Needs::Link(Filter::Cut), 0).is_none());
-        // What the other filter does, and a node itself, are other things.
+        // The other filter and the node itself are separate resources.
         assert!(take(&claims, Needs::Links(Filter::Lossy), 0).is_some());
         assert_eq!(take(&claims, Needs::Node, 0).unwrap().numbers(), [0]);
     }
 
     #[test]
-    fn a_site_is_cut_off_while_no_link_across_its_border_is_cut() {
+    fn site_claim_conflicts_with_links_across_its_border() {
         let claims = claims();
         let cut = take(&claims, Needs::Link(Filter::Cut), 0).unwrap();
         assert_eq!(cut.numbers(), [0, 1], "at sites 0 and 1");
@@ -303,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn most_clocks_are_right_and_a_node_whose_clock_is_wrong_may_be_struck() {
+    fn only_a_minority_of_clocks_can_be_claimed() {
         let claims = claims();
         let wrong = [0, 1].map(|first| take(&claims, Needs::Clock, first).unwrap());
         let nodes: BTreeSet<usize> = wrong.iter().map(|claim| claim.numbers()[0]).collect();
@@ -312,7 +313,7 @@ mod tests {
         assert!(nodes.iter().all(|node| claims.try_take(*node).is_some()));
     }
 
-    /// Waits until somebody else waits.
+    /// Spins until another thread is waiting for a claim.
     fn until(claims: &Claims, waits: impl Fn(&State) -> bool) {
         while !waits(&claims.state()) {
             std::thread::yield_now();
@@ -320,21 +321,21 @@ mod tests {
     }
 
     #[test]
-    fn who_waits_for_all_nodes_gets_them_before_anybody_takes_another_one() {
+    fn waiter_for_all_nodes_blocks_new_node_claims() {
         let claims = claims();
         let one = take(&claims, Needs::Node, 0).unwrap();
         std::thread::scope(|scope| {
             let all = scope.spawn(|| claims.take(Needs::Everything, 0, Duration::from_secs(60)).is_some());
             until(&claims, |state| state.want_all == 1);
             assert!(take(&claims, Needs::Node, 1).is_none());
-            assert!(claims.take_first(5, Duration::ZERO).is_some(), "who has one may need another to let it go");
+            assert!(claims.take_first(5, Duration::ZERO).is_some(), "a holder may need a second node before it releases the first");
             drop(one);
             assert!(all.join().unwrap());
         });
     }
 
     #[test]
-    fn who_waits_for_a_certain_node_gets_it_next() {
+    fn waiter_for_specific_node_gets_it_next() {
         let claims = claims();
         let held = take(&claims, Needs::Node, 2).unwrap();
         std::thread::scope(|scope| {
@@ -345,7 +346,7 @@ mod tests {
             let any = scope.spawn(|| claims.take(Needs::Node, 2, Duration::from_secs(60)).unwrap().numbers().to_vec());
             drop(held);
             assert_eq!(certain.join().unwrap(), [2]);
-            assert_eq!(any.join().unwrap(), [2], "once nobody waits for it any more");
+            assert_eq!(any.join().unwrap(), [2], "after the waiter has released it");
         });
     }
 

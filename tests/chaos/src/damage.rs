@@ -1,4 +1,4 @@
-//! Damage to files of a node that does not run.
+//! Corrupts the files of a stopped node.
 
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -12,31 +12,28 @@ use rand::rngs::StdRng;
 /// How a file is damaged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Manner {
-    /// One bit is another.
+    /// Flips one bit.
     Flip,
-    /// A block is zeros.
+    /// Zeroes a block.
     Zero,
-    /// It is shorter.
     Truncate,
-    /// It is gone.
     Delete,
-    /// It is as it was some time ago.
+    /// Replaces the file with an older copy.
     Stale,
 }
 
-/// All manners.
 pub(crate) const MANNERS: [Manner; 5] = [Manner::Flip, Manner::Zero, Manner::Truncate, Manner::Delete, Manner::Stale];
 
-/// What is damaged.
+/// A kind of file to corrupt.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Target {
-    /// What people call it.
+    /// The name shown in reports.
     pub(crate) name: &'static str,
     folder: &'static str,
     fits: fn(&str) -> bool,
-    /// Bytes at the start that are meant.
+    /// Only this many bytes at the start of the file are corrupted.
     within: u64,
-    /// Whether a node cannot do without it.
+    /// Whether a node needs the file in order to start.
     pub(crate) vital: bool,
 }
 
@@ -44,7 +41,7 @@ const fn target(name: &'static str, folder: &'static str, fits: fn(&str) -> bool
     Target { name, folder, fits, within: u64::MAX, vital: true }
 }
 
-/// All that a node has, but for what only people read.
+/// All kinds of files of a node, except diagnostic logs.
 pub(crate) const TARGETS: [Target; 9] = [
     target("IDENTITY", "", |name| name == "IDENTITY"),
     target("log segment", "log", |name| name.ends_with(".seg")),
@@ -58,7 +55,7 @@ pub(crate) const TARGETS: [Target; 9] = [
 ];
 
 impl Target {
-    /// Files of a node that are such, by their paths below its data.
+    /// Returns the node's files of this kind, relative to its data directory.
     pub(crate) fn files(&self, data: &Path) -> Result<Vec<PathBuf>> {
         let mut files = vec![];
         for entry in fs::read_dir(data.join(self.folder))? {
@@ -72,7 +69,7 @@ impl Target {
     }
 }
 
-/// Where the last byte is that is not zero: segments are larger than what is written in them.
+/// Returns the offset after the last non-zero byte. Segments are larger than their written content.
 fn written(path: &Path) -> Result<u64> {
     let mut file = File::open(path)?;
     let (mut at, mut last, mut block) = (0, 0, vec![0; 1 << 20]);
@@ -88,7 +85,7 @@ fn written(path: &Path) -> Result<u64> {
     }
 }
 
-/// Damages a file; where. `None` if it is empty. `older` is what it held some time ago.
+/// Corrupts a file. Returns a description, or `None` if the file is empty. `older` is an earlier copy of the file.
 pub(crate) fn damage(
     path: &Path,
     target: &Target,
@@ -117,7 +114,7 @@ pub(crate) fn damage(
         }
         Manner::Truncate => {
             file.set_len(at)?;
-            format!("cut at {at}")
+            format!("truncated at {at}")
         }
         Manner::Delete => {
             fs::remove_file(path)?;
@@ -130,7 +127,7 @@ pub(crate) fn damage(
     }))
 }
 
-/// A place where something is written: between batches a segment has nothing that matters.
+/// Returns the offset of a random non-zero byte. The padding between a segment's batches is irrelevant.
 fn somewhere(file: &File, written: u64, dice: &mut StdRng) -> Result<u64> {
     loop {
         let at = dice.random_range(0..written);
@@ -142,7 +139,7 @@ fn somewhere(file: &File, written: u64, dice: &mut StdRng) -> Result<u64> {
     }
 }
 
-/// Copies a file; what is zeros takes no space.
+/// Copies a file sparsely.
 pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
     let (mut from, mut to) = (File::open(from)?, File::create(to)?);
     let length = from.metadata()?.len();
@@ -160,7 +157,7 @@ pub(crate) fn copy(from: &Path, to: &Path) -> Result<()> {
     }
 }
 
-/// Puts a file back that was damaged. Durable when it returns: a power cut that follows must not undo the mend.
+/// Restores a corrupted file and syncs it, so that a later power failure cannot undo the repair.
 pub(crate) fn mend(whole: &Path, damaged: &Path) -> Result<()> {
     copy(whole, damaged)?;
     File::open(damaged)?.sync_all()?;

@@ -1,5 +1,5 @@
-//! How soon a lost leader is replaced: in a cluster that is well, the node that leads most shards is killed, and every room
-//! waits for the ack of something that was sent after that.
+//! Measures leader failover time. In a healthy cluster, the node that leads the most shards is killed, and each room
+//! waits for the ack of a message sent after the kill.
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use crate::progress;
 use crate::rig::Rig;
 use crate::slot::Slot;
 
-/// How long rooms may take to take messages again before the drill fails.
+/// The drill fails if a room accepts no message for this long.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// How long the node that is back gets to catch up, and leaders to be balanced again.
+/// The time allowed for the restarted node to catch up, and for leaders to rebalance.
 const SETTLE: Duration = Duration::from_secs(4);
 
-/// Kills leaders, one after the other; how long each was missed.
+/// Kills the busiest leader `times` times. Returns the sorted failover times.
 pub(crate) fn drill(rig: &Rig, load: &Load, times: u32) -> Result<Vec<Duration>> {
     let mut missed = vec![];
     for _ in 0..times {
@@ -23,10 +23,10 @@ pub(crate) fn drill(rig: &Rig, load: &Load, times: u32) -> Result<Vec<Duration>>
             break;
         }
         let (slot, leads) = busiest(rig)?;
-        let hands = rig.claims.take_node(slot.number, PATIENCE).context("the node is in other hands")?;
+        let hands = rig.claims.take_node(slot.number, PATIENCE).context("the node is claimed elsewhere")?;
         slot.process.kill()?;
         let killed = rig.journal.now();
-        // Whoever still lives hears of all, once meta has a leader again.
+        // The surviving nodes receive all updates once `meta` has a leader again.
         rig.calm.restore(rig.calm.disturb(killed), killed);
         load.watch_from(killed);
         let all = rig.wait(PATIENCE, || load.all_rooms_took().is_some());
@@ -37,7 +37,7 @@ pub(crate) fn drill(rig: &Rig, load: &Load, times: u32) -> Result<Vec<Duration>>
         missed.push(time);
         slot.process.start()?;
         drop(hands);
-        // Or the next kill would take a second voter of a shard, where starting takes long.
+        // If startup is slow, the next kill could otherwise remove a second voter of a shard.
         rig.wait(PATIENCE, || progress::of_node(&slot.address).is_ok_and(|shards| !shards.is_empty()));
         rig.sleep(SETTLE);
     }
@@ -45,7 +45,7 @@ pub(crate) fn drill(rig: &Rig, load: &Load, times: u32) -> Result<Vec<Duration>>
     Ok(missed)
 }
 
-/// The node that leads most shards, and how many.
+/// Returns the node that leads the most shards, and their number.
 fn busiest(rig: &Rig) -> Result<(&Slot, usize)> {
     let status = rig.operator.status()?;
     let leads = |id: u64| status.shards.iter().filter(|shard| shard.leader == id).count();
@@ -53,7 +53,7 @@ fn busiest(rig: &Rig) -> Result<(&Slot, usize)> {
     Ok((rig.slot_at(&node.address)?, leads(node.id)))
 }
 
-/// The figure below which this share of the sorted times lie.
+/// Returns the nearest-rank quantile of sorted durations.
 pub(crate) fn quantile(sorted: &[Duration], share: f64) -> Duration {
     let rank = (sorted.len() as f64 * share).ceil() as usize;
     sorted.get(rank.max(1) - 1).copied().unwrap_or_default()
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quantiles_are_of_the_nearest_rank() {
+    fn quantile_uses_nearest_rank() {
         let times: Vec<Duration> = (1..=100).map(Duration::from_secs).collect();
         assert_eq!(quantile(&times, 0.5), Duration::from_secs(50));
         assert_eq!(quantile(&times, 0.99), Duration::from_secs(99));

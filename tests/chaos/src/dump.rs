@@ -1,5 +1,5 @@
-//! The record of a stopped node as a history; see `hansard_checker::format`. Reads by the product's own code: that is the
-//! only thing that understands its files. What it reads is hashed anew by the checker.
+//! Writes the audit log of a stopped node as a history; see `hansard_checker::format`. Only the product's own code can
+//! read the files, so the checker recomputes all hashes.
 
 use anyhow::{Context, Result, ensure};
 use data_encoding::HEXLOWER;
@@ -13,7 +13,7 @@ use crate::args;
 
 /// Writes the history of the node in a directory.
 pub(crate) fn dump(args: &args::Dump) -> Result<()> {
-    // An empty directory would become a node, if there were one.
+    // Opening an empty directory would initialise a new node.
     ensure!(args.data.join("IDENTITY").exists(), "{} holds no node", args.data.display());
     let options = Options::new(&args.data, FreshIdentity { store: [0; 16], node: 1 });
     let store = Store::open_real(options, RocksOptions::default())?;

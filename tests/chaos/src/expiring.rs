@@ -1,5 +1,6 @@
-//! A room whose texts are due after seconds, and go while faults strike. Its history has them as empty, which is how
-//! the checker reads what is erased: so it finds each one that a replica still has at the end.
+//! A room with a retention of seconds, whose messages are erased while faults are active. The history records their
+//! texts as empty, which is how the checker reads erased entries. So the checker reports any text that a replica still
+//! has at the end.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -15,16 +16,16 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::load::{Diary, connect};
 use crate::rig::Rig;
 
-/// Between two messages.
+/// The pause between two messages.
 const PAUSE: Duration = Duration::from_millis(500);
-/// How long the writer insists on one.
+/// How long the writer retries a message.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// How long the last one may take to be sent and to go, once all is healed.
+/// The time allowed for the last message to be sent and erased, once all faults are repaired.
 const GONE: Duration = Duration::from_secs(120);
-/// Entries in which the last messages are looked for.
+/// The number of recent entries that are searched for remaining messages.
 const PAGE: i32 = 200;
 
-/// See the module.
+/// The expiring room and its writer.
 pub(crate) struct Expiring {
     pub(crate) room: String,
     enough: Arc<AtomicBool>,
@@ -32,29 +33,29 @@ pub(crate) struct Expiring {
 }
 
 impl Expiring {
-    /// Makes the room, and begins to write.
+    /// Creates the room and starts the writer.
     pub(crate) fn start(rig: &Rig) -> Result<Self> {
         let token = rig.issuer.token("hasty", &[])?;
         let made = async { Ok(connect(&token, 0).await?.create_room("expiring", "", Visibility::Private).await?.id) };
-        let room = rig.block_on(made).context("making a room whose texts go")?;
+        let room = rig.block_on(made).context("creating the room with short retention")?;
         let diary = Diary::new(Writer::create(&rig.paths.histories, Kind::Client, "hasty")?, rig.journal.clock());
         let enough = Arc::new(AtomicBool::new(false));
         let writer = rig.operator.runtime.spawn(write(token, room.clone(), diary, enough.clone()));
         Ok(Self { room, enough, writer })
     }
 
-    /// No more is written.
+    /// Tells the writer to stop.
     pub(crate) fn stop(&self) {
         self.enough.store(true, Ordering::SeqCst);
     }
 
-    /// Waits until the last text has gone.
+    /// Waits until the last message is erased.
     pub(crate) fn finish(self, rig: &Rig) -> Result<()> {
-        rig.block_on(async { timeout(GONE, self.writer).await.context("texts whose time is over do not go")?? })
+        rig.block_on(async { timeout(GONE, self.writer).await.context("expired messages were not erased")?? })
     }
 }
 
-/// Writes until it is enough, and waits until nothing of it is left.
+/// Writes until asked to stop, and then waits until all messages are erased.
 async fn write(token: String, room: String, diary: Diary, enough: Arc<AtomicBool>) -> Result<()> {
     let mut client = connect(&token, 0).await?;
     loop {

@@ -1,4 +1,4 @@
-//! A node's folder as a whole: copied, put back, and what it holds.
+//! Copies, restores and inspects a node's entire data directory.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -11,26 +11,26 @@ use crate::inspect::{Found, Shard, look};
 use crate::rig::Rig;
 use crate::slot::Slot;
 
-/// A copy of a node's folder, elsewhere; it is gone when this is.
+/// A copy of a node's data directory, deleted on drop.
 #[derive(Debug)]
 pub(crate) struct Copied {
     directory: PathBuf,
 }
 
 impl Copied {
-    /// Copies what a node has now. Its process must have ended, or stand still.
+    /// Copies a node's data. Its process must be stopped or paused.
     pub(crate) fn take(rig: &Rig, slot: &Slot) -> Result<Self> {
         let copied = Self { directory: rig.paths.root.join(format!("{}.copy", slot.name)) };
         replace(&slot.data(), &copied.directory)?;
         Ok(copied)
     }
 
-    /// Puts it in the place of what the node has now. Its process must have ended.
+    /// Replaces the node's data with this copy. Its process must be stopped.
     pub(crate) fn put_back(&self, slot: &Slot) -> Result<()> {
         replace(&self.directory, &slot.data())
     }
 
-    /// What it holds.
+    /// Returns the shards in the copy.
     pub(crate) fn shards(&self) -> Result<BTreeMap<String, Shard>> {
         held(&self.directory)
     }
@@ -38,12 +38,12 @@ impl Copied {
 
 impl Drop for Copied {
     fn drop(&mut self) {
-        // What is left is removed by the next one.
+        // The next copy removes any leftovers.
         let _ = fs::remove_dir_all(&self.directory);
     }
 }
 
-/// The shards in a folder that no process has open. It is opened as the node would, and so changed.
+/// Returns the shards in a directory that no process has open. Opening modifies it as starting the node would.
 pub(crate) fn held(folder: &Path) -> Result<BTreeMap<String, Shard>> {
     match look(folder)? {
         Found::Whole(shards) => Ok(shards),
@@ -55,8 +55,7 @@ fn replace(from: &Path, to: &Path) -> Result<()> {
     if to.exists() {
         fs::remove_dir_all(to).with_context(|| format!("removing {}", to.display()))?;
     }
-    // What is zeros takes no space.
     sh(&format!("cp -a --sparse=always {} {}", from.display(), to.display()))?;
-    // As a volume is that was put back: a power cut that follows must not take half of it away.
+    // Sync, as a restored volume would be, so that a later power failure cannot lose part of the copy.
     sh(&format!("sync -f {}", to.display())).map(drop)
 }

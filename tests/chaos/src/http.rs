@@ -1,4 +1,4 @@
-//! Asking a node about itself, on the listener that it has for that.
+//! Queries a node's metrics and health listener.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -6,9 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 
-/// How long a node may take to answer.
 const ANSWER: Duration = Duration::from_secs(2);
-/// The longest answer to a probe of its health, head included.
+/// The maximum size of a health probe's response, including headers.
 const PROBE: usize = 4_096;
 
 fn connect(address: &str) -> Result<TcpStream> {
@@ -23,7 +22,7 @@ pub(crate) fn metrics(address: &str) -> Result<String> {
     stream.write_all(format!("GET /metrics HTTP/1.1\r\nHost: {address}\r\nConnection: close\r\n\r\n").as_bytes())?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
-    ensure!(text.starts_with("HTTP/1.1 200"), "{address} does not answer as it should");
+    ensure!(text.starts_with("HTTP/1.1 200"), "{address} returned an unexpected response");
     Ok(text)
 }
 
@@ -35,19 +34,19 @@ pub(crate) fn metric(address: &str, name: &str) -> Result<f64> {
     Ok(value.with_context(|| format!("{address} has no metric {name}"))?.trim().parse()?)
 }
 
-/// A connection that stays open, over which a node was asked how it is.
+/// A health probe whose connection stays open.
 #[derive(Debug)]
 pub(crate) struct Knock(TcpStream);
 
 impl Knock {
-    /// Asks.
+    /// Connects and sends the probe.
     pub(crate) fn at(address: &str) -> Result<Self> {
         let mut stream = connect(address)?;
         stream.write_all(format!("GET /livez HTTP/1.1\r\nHost: {address}\r\n\r\n").as_bytes())?;
         Ok(Self(stream))
     }
 
-    /// Whether the answer comes within this time. An end of the connection is none.
+    /// Whether a response arrives in time. A closed connection does not count.
     pub(crate) fn is_answered(&mut self, within: Duration) -> Result<bool> {
         self.0.set_read_timeout(Some(within))?;
         Ok(self.0.read(&mut [0; PROBE]).is_ok_and(|bytes| bytes > 0))

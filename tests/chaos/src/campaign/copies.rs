@@ -1,4 +1,4 @@
-//! Copies of a stopped node's data, on which damage is tried out.
+//! Copies of a stopped node's data, for corruption experiments.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -12,66 +12,66 @@ use crate::slot::Slot;
 
 /// Copies of one node's data.
 pub(super) struct Copies {
-    /// As it was when the node was stopped.
+    /// The data as it was when the node stopped.
     pub(super) whole: PathBuf,
-    /// That is damaged and opened.
+    /// The copy that is corrupted and opened.
     pub(super) work: PathBuf,
-    /// As it was some time before.
+    /// The data as it was some time earlier.
     pub(super) older: PathBuf,
 }
 
-/// Files, by their paths below a directory, with their lengths and times.
+/// The length and modification time of each file, by relative path.
 type Stamps = BTreeMap<PathBuf, (u64, SystemTime)>;
 
 impl Copies {
-    /// Those of a node; there may be older ones already.
+    /// Returns the paths of a node's copies. The older copy may already exist.
     pub(super) fn of(root: &Path, slot: &Slot) -> Self {
         let [whole, work, older] = ["whole", "work", "older"].map(|name| root.join(format!("{}.{name}", slot.name)));
         Self { whole, work, older }
     }
 
-    /// The same, with a copy to work on of a worker's own.
+    /// Returns the same copies, but with a separate working copy for `worker`.
     pub(super) fn of_worker(&self, worker: usize) -> Self {
         let work = self.work.with_extension(format!("work{worker}"));
         Self { whole: self.whole.clone(), work, older: self.older.clone() }
     }
 
-    /// Makes the pristine copy, and one to work on.
+    /// Creates the pristine copy and the working copy.
     pub(super) fn take(&self, data: &Path) -> Result<()> {
         remake(data, &self.whole)?;
         self.renew()
     }
 
-    /// Makes the copy to work on anew.
+    /// Resets the working copy to the pristine copy.
     pub(super) fn renew(&self) -> Result<()> {
         remake(&self.whole, &self.work)
     }
 
-    /// Keeps what the data of a running node is now, file by file.
+    /// Saves the data of a running node, file by file, as the older copy.
     pub(super) fn keep_older(&self, data: &Path) -> Result<()> {
         remake(data, &self.older)
     }
 
-    /// From now on, the pristine copy is the older one.
+    /// Turns the pristine copy into the older copy.
     pub(super) fn grow_older(&self) -> Result<()> {
         remove(&self.older)?;
         remove(&self.work)?;
         Ok(fs::rename(&self.whole, &self.older)?)
     }
 
-    /// The older copy of a file, if there is one that differs.
+    /// Returns the older copy of a file, if it exists and differs.
     pub(super) fn older(&self, file: &Path) -> Option<PathBuf> {
         let older = self.older.join(file);
         let differs = fs::read(&older).ok()? != fs::read(self.whole.join(file)).ok()?;
         differs.then_some(older)
     }
 
-    /// Puts a file back as it was.
+    /// Restores one file of the working copy.
     pub(super) fn mend(&self, file: &Path) -> Result<()> {
         copy(&self.whole.join(file), &self.work.join(file))
     }
 
-    /// What is there, but for what only people read.
+    /// Returns the stamps of the working copy's data files.
     pub(super) fn stamps(&self) -> Result<Stamps> {
         let mut stamps = Stamps::new();
         for file in files(&self.work)? {
@@ -105,7 +105,7 @@ fn remake(from: &Path, to: &Path) -> Result<()> {
     Ok(())
 }
 
-/// All files of a node's data, by their paths below it; not locks, the ballast, and what is only there for people.
+/// Returns the relative paths of a node's data files, without locks, spare segments, the ballast and diagnostic logs.
 fn files(data: &Path) -> Result<Vec<PathBuf>> {
     let mut files = vec![];
     for folder in ["", "log", "state"] {

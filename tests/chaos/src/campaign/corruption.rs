@@ -1,7 +1,9 @@
-//! Damage to one file after the other: a node is stopped under load, and each damage is done to a copy of its data, which the
-//! product's own code opens and reads. What it says then must be what the undamaged copy says, or it must refuse, and leave all
-//! as it is. At last the node itself is started: on damaged data that it must refuse, and on damaged data that it must live with;
-//! that node stays, and the checker will look at its record.
+//! The `corruption` campaign. A node is stopped under load, and one file at a time is corrupted in a copy of its data.
+//! The product's storage code must then either read the same content as from the pristine copy, or refuse to open the
+//! copy and leave it unchanged.
+//!
+//! Finally the node itself is started, first on corruption that it must refuse, and then on corruption that it must
+//! tolerate. It stays in the cluster, so the checker examines its audit log.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -30,29 +32,29 @@ use crate::rig::Rig;
 use crate::slot::{STOP, Slot, lose_power};
 use crate::verdict::Faults;
 
-/// Damages to the data of a node that is stopped once.
+/// The number of corruptions tried each time a node is stopped.
 const ROUND: u64 = 25;
-/// Damages that are tried out at a time: most of it is waiting.
+/// The number of corruptions tried concurrently. Most of their time is spent waiting.
 const WORKERS: usize = 6;
-/// How long a node may be in other hands.
+/// How long to wait for a node that is claimed elsewhere.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// How old the first older copies are.
+/// The age of a node's first older copy.
 const AGE: Duration = Duration::from_secs(3);
 
-/// What shards hold, by their ids.
+/// The content of each shard, by id.
 type Shards = BTreeMap<String, Shard>;
 
-/// A damage that can be done again.
+/// A repeatable corruption.
 struct Damage {
     target: &'static Target,
     manner: Manner,
-    /// Below the data.
+    /// The path, relative to the data directory.
     file: PathBuf,
     dice: StdRng,
 }
 
 impl Damage {
-    /// Does it to a copy, or to the data itself; where. `None` if there is nothing to damage.
+    /// Corrupts the file in the directory `data`. Returns a description, or `None` if there is nothing to corrupt.
     fn strike(&self, data: &Path, copies: &Copies) -> Result<Option<String>> {
         let older = copies.older(&self.file);
         damage(&data.join(&self.file), self.target, self.manner, older.as_deref(), &mut self.dice.clone())
@@ -62,14 +64,14 @@ impl Damage {
 struct Campaign<'a> {
     rig: &'a Rig,
     load: &'a Load,
-    /// Where copies of data are: in memory, as each is synced several times.
+    /// The directory for the copies. It is in memory, because each copy is synced several times.
     copies: PathBuf,
     dice: StdRng,
     faults: Faults,
     table: Table,
 }
 
-/// Runs until there were so many damages, or the time is over.
+/// Runs until the number of corruptions or the time limit is reached.
 pub(super) fn run(rig: &Rig, load: &Load, args: &args::Run, seed: u64) -> Result<Faults> {
     let dice = StdRng::seed_from_u64(seed);
     let copies = Path::new("/dev/shm").join(format!("{PREFIX}-copies"));
@@ -109,7 +111,7 @@ impl Campaign<'_> {
             self.faults.note("corruption", &Installation::Installed(String::new()));
             match outcome {
                 Outcome::Refused => refused = Some(damage),
-                // Most of what does no harm is where nobody looks: what is replayed is worth more.
+                // Prefer a corruption that causes a replay, since most harmless ones hit bytes that are never read.
                 Outcome::Replayed => lives = Some(damage),
                 Outcome::Unharmed => lives = lives.or(Some(damage)),
                 Outcome::Ended | Outcome::Wrong => {}
@@ -124,7 +126,8 @@ impl Campaign<'_> {
         Ok(())
     }
 
-    /// Ends a node in one of three ways; which. `first`: so that its state is flushed, and there are files to damage.
+    /// Stops a node in one of three ways, and returns a description. The `first` stop is graceful, so that the state is
+    /// flushed and there are files to corrupt.
     fn stop(&mut self, slot: &Slot, first: bool) -> Result<&'static str> {
         Ok(match self.dice.random_range(0..3) {
             way if first || way == 0 => {
@@ -142,7 +145,7 @@ impl Campaign<'_> {
         })
     }
 
-    /// Tries damages out on copies, several at a time.
+    /// Tries `count` corruptions on copies, several at a time.
     fn try_out(&mut self, copies: &Copies, whole: &Shards, count: u64) -> Result<Vec<(Damage, Outcome)>> {
         let planned = (0..count).map(|_| self.draw(copies)).collect::<Result<Vec<_>>>()?;
         let (planned, judged) = (Mutex::new(planned.into_iter().flatten()), Mutex::new(vec![]));
@@ -165,7 +168,7 @@ impl Campaign<'_> {
         Ok(judged.into_inner().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// A damage that is to be done; `None` if there is no file for it.
+    /// Chooses a random corruption. Returns `None` if no suitable file exists.
     fn draw(&mut self, copies: &Copies) -> Result<Option<Damage>> {
         static ALL: [Target; TARGETS.len()] = TARGETS;
         let target = ALL.choose(&mut self.dice).context("targets")?;
@@ -176,13 +179,14 @@ impl Campaign<'_> {
         Ok(files.choose(&mut self.dice).map(|file| Damage { target, manner, file: file.clone(), dice }))
     }
 
-    /// Starts the node on damaged data that it must refuse, mends that, and then on damaged data that it must live with.
+    /// Starts the node on corruption that it must refuse, repairs the file, and then starts it on corruption that it
+    /// must tolerate.
     fn start(&mut self, slot: &Slot, copies: &Copies, lives: Option<Damage>, refused: Option<Damage>) -> Result<()> {
         let rig = self.rig;
         if let Some(damage) = refused {
             damage.strike(&slot.data(), copies)?;
             let words = if refuses(rig, slot)? { slot.process.last_words() } else { String::new() };
-            // `hansard` says no more than its storage does.
+            // `hansard` prints only the error of its storage layer.
             if words.is_empty() && !rig.stopping() {
                 rig.journal.fail(format!("{} runs, although {} is damaged", slot.name, damage.file.display()));
             }
@@ -191,13 +195,13 @@ impl Campaign<'_> {
         }
         if let Some(damage) = lives {
             let how = damage.strike(&slot.data(), copies)?;
-            rig.journal.say(format!("{} goes on with {} {how:?}", slot.name, damage.file.display()));
+            rig.journal.say(format!("{} continues with {} {how:?}", slot.name, damage.file.display()));
         }
         slot.process.start()
     }
 }
 
-/// Does one damage; what came of it. `None` if there was nothing to damage.
+/// Applies one corruption and returns the outcome, or `None` if there was nothing to corrupt.
 fn one(journal: &Journal, copies: &Copies, whole: &Shards, damage: &Damage) -> Result<Option<Outcome>> {
     let Some(how) = damage.strike(&copies.work, copies)? else { return Ok(None) };
     let before = copies.stamps()?;
@@ -216,16 +220,17 @@ fn one(journal: &Journal, copies: &Copies, whole: &Shards, damage: &Damage) -> R
     Ok(Some(outcome))
 }
 
-/// What a damaged copy came to, beside the whole one. `untouched`: whether opening it changed nothing.
+/// Compares the result of opening a corrupted copy with the pristine content. `untouched` means that opening changed no
+/// file.
 fn judge(found: Result<Found>, whole: &Shards, untouched: bool) -> (Outcome, String) {
     match found {
         Err(error) => (Outcome::Wrong, format!("{error:#}")),
         Ok(Found::Refused(said)) if !untouched => (Outcome::Wrong, format!("files were changed: {said}")),
-        // Every message for operators says what to do; one of these words is in each of them.
+        // Every error for operators must give instructions, and each instruction contains one of these words.
         Ok(Found::Refused(said) | Found::Ended(said))
             if !["eep", "check", "start"].iter().any(|word| said.contains(word)) =>
         {
-            (Outcome::Wrong, format!("nobody is told what to do: {said}"))
+            (Outcome::Wrong, format!("the error gives no instructions: {said}"))
         }
         Ok(Found::Ended(said)) => (Outcome::Ended, said),
         Ok(Found::Refused(said)) => (Outcome::Refused, said),
@@ -243,10 +248,10 @@ fn compare(found: &Shards, whole: &Shards) -> (Outcome, String) {
             return (Outcome::Wrong, format!("the log of shard {id} is {}, was {}", found.log, whole.log));
         }
         if found.applied > whole.applied || found.applied == whole.applied && found.rows != whole.rows {
-            return (Outcome::Wrong, format!("the rows of shard {id} are others: {found:?}, {whole:?}"));
+            return (Outcome::Wrong, format!("the rows of shard {id} differ: {found:?}, {whole:?}"));
         }
         if found.applied < whole.applied {
-            outcome = (Outcome::Replayed, format!("shard {id} goes on from {} of {}", found.applied, whole.applied));
+            outcome = (Outcome::Replayed, format!("shard {id} resumes from {} of {}", found.applied, whole.applied));
         }
     }
     outcome
@@ -261,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_whole_replayed_or_refused_untouched_is_right() {
+    fn only_intact_replayed_or_cleanly_refused_data_passes() {
         let whole = shards("log", 7, "rows");
         let judged = |found| judge(Ok(found), &whole, true).0;
         assert_eq!(judged(Found::Whole(whole.clone())), Outcome::Unharmed);

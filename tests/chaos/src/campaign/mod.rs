@@ -1,4 +1,4 @@
-//! Runs of one kind of fault: as often as can be.
+//! Campaigns, which repeat one kind of fault as often as possible.
 
 mod copies;
 mod corruption;
@@ -14,7 +14,7 @@ use crate::load::Load;
 use crate::rig::Rig;
 use crate::verdict::Faults;
 
-/// Runs a campaign until there were so many faults, or the time is over.
+/// Runs a campaign until the number of faults or the time limit is reached.
 pub(crate) fn run(rig: &Rig, load: &Load, args: &args::Run, seed: u64, name: &str) -> Result<Faults> {
     match name {
         "corruption" => corruption::run(rig, load, args, seed),

@@ -71,7 +71,7 @@ pub(super) fn fail_link(rig: &Rig, load: &Load, diary: &Diary, one_way: bool, di
     outage.repair(&link)
 }
 
-/// Two sites in random order. One of them leads a company-wide shard.
+/// Returns two sites in random order. One of them leads a company-wide shard.
 fn choose_link(rig: &Rig, dice: &mut StdRng) -> Result<[usize; 2]> {
     let status = rig.operator.status()?;
     // The id of `meta` is zero.

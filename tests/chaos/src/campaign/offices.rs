@@ -25,26 +25,26 @@ use crate::verdict::Faults;
 
 /// The campaign's name.
 pub(crate) const NAME: &str = "offices";
-/// People sit at these routers in turn, and so are rooms made.
+/// Users and new rooms are assigned to these routers in rotation.
 pub(crate) const SEATS: [Seat; 3] = [Seat::At(ROUTER), Seat::At(0), Seat::At(1)];
 
 /// The sites that are offices. The first is destroyed at the end.
 const OFFICES: [usize; 2] = [2, 0];
-/// The number of the router in Bangalore: the next one there after that of a cluster that is made beside.
+/// The number of the router in Bangalore: the next number at that site after the side cluster's router.
 const ROUTER: usize = 5;
 /// The router of each site.
 pub(super) const ROUTERS: [usize; 3] = [0, 1, ROUTER];
-/// From each site to the middle, one way: round trips between them take 40, 220 and 240 ms.
+/// The one-way delay from each site to the core bridge. Round trips between sites take 40, 220 and 240 ms.
 const WAYS_MS: [u64; 3] = [5, 15, 105];
-/// Of the six shards, so many are at home in each office.
+/// The number of home shards of each office, out of six shards in total.
 const SHARDS: u32 = 2;
-/// How long replicas may take to be where they belong, and a rescue to be done.
+/// The time allowed for replica placement to settle, or for a forced failover to complete.
 pub(super) const PATIENCE: Duration = Duration::from_secs(300);
-/// What is sent so long after a cut began shows that people talk on: by then the office is alone.
+/// How long after a partition begins the office is isolated. Messages sent after that show that it still works.
 const ALONE: Duration = Duration::from_secs(12);
-/// The shortest cut in which that can be seen, in seconds.
+/// The shortest partition in which that can be observed, in seconds.
 const SHORTEST: u64 = 20;
-/// How long the line stays up between two cuts, once all rooms take messages.
+/// How long the links stay up between two partitions, once all rooms accept messages.
 const CALM: Duration = Duration::from_secs(10);
 /// The outages of a flapping link, in seconds. The last two are long enough for the office to record its isolation.
 const FLAPS: [RangeInclusive<u64>; 3] = [2..=8, 12..=15, 12..=15];
@@ -70,23 +70,24 @@ const CYCLE: [Step; 8] = {
 /// The steps that even the shortest run takes. Together with the end of the run they cover every kind of fault.
 const MIN_STEPS: u64 = 4;
 
-/// What the campaign adds to the cluster.
+/// The processes and history that the campaign adds to the cluster.
 pub(crate) struct Offices<'a> {
     rig: &'a Rig,
     router: Process,
     carriers: Vec<Process>,
-    /// How long cuts last, in seconds. The lease ends in the middle.
+    /// The range of partition lengths, in seconds. The lease is the midpoint.
     seconds: RangeInclusive<u64>,
     history: Writer,
 }
 
 impl<'a> Offices<'a> {
-    /// Starts the sixth node and the third router, brings the shards home, and moves the sites apart.
+    /// Starts the sixth node and the third router, moves the shards to their home offices, and adds delays between the
+    /// sites.
     pub(crate) fn found(rig: &'a Rig, args: &args::Run) -> Result<Self> {
         let seconds = args.shortest_cut..=args.longest_cut;
         ensure!(
             args.shortest_cut >= SHORTEST && args.longest_cut >= args.shortest_cut + SHORTEST,
-            "the shortest cut must last {SHORTEST} s at least, and the longest {SHORTEST} s more"
+            "the shortest isolation must last at least {SHORTEST} s, and the longest {SHORTEST} s more"
         );
         start_at(rig, &rig.slots[FOUNDERS])?;
         let router = router(ROUTER, &rig.hansard, &rig.paths)?;
@@ -142,10 +143,10 @@ impl<'a> Offices<'a> {
         self.flap(OFFICES[0], &faults, &mut dice)?;
         self.recover(load);
         faults.note("office_burnt", &self.cut(load, OFFICES[0], shortest, true)?);
-        rig.block_on(rescue(rig)).context("asking for the rescue")?;
+        rig.block_on(rescue(rig)).context("requesting the forced failover")?;
         let is_done = rig.wait(PATIENCE, || rig.operator.status().is_ok_and(|status| status.rescues.is_empty()));
-        ensure!(is_done, "the rescue was not done within {PATIENCE:?}");
-        self.await_talk(load, "the rescue is done");
+        ensure!(is_done, "the forced failover was not done within {PATIENCE:?}");
+        self.await_talk(load, "the forced failover is done");
         self.await_settled(load);
         Ok(faults)
     }
@@ -179,18 +180,19 @@ impl<'a> Offices<'a> {
         }
     }
 
-    /// Ends what was added.
+    /// Stops the delay relays and closes the history.
     pub(crate) fn finish(self) -> Result<()> {
         self.carriers.iter().try_for_each(Process::kill)?;
         self.history.finish()
     }
 
-    /// Cuts a site off for so long. Each room is within reach of some router, so each must take messages meanwhile.
+    /// Isolates a site for `seconds`, and then destroys it if `burnt` is set. Each room stays reachable from some
+    /// router, so each must accept messages meanwhile.
     fn cut(&mut self, load: &Load, site: usize, seconds: u64, burnt: bool) -> Result<Outcome> {
         let rig = self.rig;
         let outage = Outage::isolate(rig, site, seconds)?;
         let (from, acked) = (rig.journal.now(), load.acked());
-        rig.journal.say(format!("{} is cut off for {seconds} s", SITES[site]));
+        rig.journal.say(format!("{} is isolated for {seconds} s", SITES[site]));
         load.watch_from(from + u64::try_from(ALONE.as_nanos())?);
         // Even a run that ends early needs provisional acks before the office is destroyed.
         let required = if burnt { SHORTEST } else { 0 };
@@ -208,9 +210,9 @@ impl<'a> Offices<'a> {
     }
 
     fn burn(&self, site: usize) -> Result<()> {
-        self.rig.journal.say(format!("{} burns", SITES[site]));
+        self.rig.journal.say(format!("{} is destroyed", SITES[site]));
         for slot in self.rig.slots.iter().filter(|slot| slot.site == site) {
-            let _hands = self.rig.claims.take_first(slot.number, PATIENCE).context("a node is in other hands")?;
+            let _hands = self.rig.claims.take_first(slot.number, PATIENCE).context("a node is claimed elsewhere")?;
             self.rig.claims.set_serving(slot.number, false);
             slot.wipe()?;
         }
@@ -237,7 +239,7 @@ async fn set(rig: &Rig, alone_s: u64) -> Result<()> {
     for site in OFFICES {
         let (site, alone) = (SITES[site].to_owned(), Some(Duration::from_secs(alone_s).try_into()?));
         let office = Office { site, shards: SHARDS, form: HomeForm::Near.into(), alone, ..Default::default() };
-        second.confirm_act(&first.set_office(office).await?.act.context("an office takes two people")?.id).await?;
+        second.confirm_act(&first.set_office(office).await?.act.context("configuring an office needs approval")?.id).await?;
     }
     Ok(())
 }
@@ -248,7 +250,7 @@ async fn rescue(rig: &Rig) -> Result<()> {
     Ok(())
 }
 
-/// Whether each shard with a home has two of its three voters there, and is led from there.
+/// Whether each shard with a home office has its leader and two of its three voters there.
 fn are_home(status: &GetClusterStatusResponse) -> bool {
     let homed: Vec<_> = status.shards.iter().filter(|shard| !shard.home.is_empty()).collect();
     homed.len() == OFFICES.len() * SHARDS as usize

@@ -1,21 +1,21 @@
-//! What came of damages: a table.
+//! Counts and prints the outcomes of the `corruption` campaign.
 
 use std::collections::BTreeMap;
 
 use crate::damage::{Manner, Target};
 
-/// What came of a damage.
+/// The result of opening corrupted data.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Outcome {
-    /// All is there.
+    /// All data is intact.
     Unharmed,
-    /// The state is an older one, and the log holds all that is missing.
+    /// The state is older, and the log contains all missing entries.
     Replayed,
-    /// It was not opened, and left as it was.
+    /// Opening failed, and changed no file.
     Refused,
-    /// The process ended when it read what is damaged.
+    /// The process exited when it read the corrupted data.
     Ended,
-    /// What must not be.
+    /// Any other result. The run fails.
     Wrong,
 }
 
@@ -27,7 +27,7 @@ const NAMES: [(Outcome, &str); 5] = [
     (Outcome::Wrong, "WRONG"),
 ];
 
-/// How often each damage had each outcome.
+/// The number of each outcome, by target and manner of corruption.
 #[derive(Default)]
 pub(super) struct Table {
     rows: BTreeMap<(&'static str, Manner), BTreeMap<Outcome, u64>>,
@@ -38,7 +38,7 @@ impl Table {
         *self.rows.entry((target.name, manner)).or_default().entry(outcome).or_default() += 1;
     }
 
-    /// All of them.
+    /// Returns the total number of corruptions.
     pub(super) fn count(&self) -> u64 {
         self.rows.values().flat_map(BTreeMap::values).sum()
     }

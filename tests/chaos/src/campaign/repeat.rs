@@ -1,4 +1,4 @@
-//! One kind of fault again and again, each as soon as the cluster is well after the one before.
+//! Repeats one kind of fault as soon as the cluster has recovered from the previous one.
 
 use std::time::{Duration, Instant};
 
@@ -14,10 +14,10 @@ use crate::rig::Rig;
 use crate::scheduler::{Went, one};
 use crate::verdict::Faults;
 
-/// How long the cluster may take to be well.
+/// The time allowed for the cluster to recover.
 const PATIENCE: Duration = Duration::from_secs(180);
 
-/// Runs until there were so many faults, or the time is over.
+/// Runs until the number of faults or the time limit is reached.
 pub(super) fn run(rig: &Rig, load: &Load, args: &args::Run, seed: u64, name: &str) -> Result<Faults> {
     let kind = KINDS.iter().find(|kind| kind.name == name);
     let kind = kind.with_context(|| format!("there is no kind of fault called {name:?}"))?;
@@ -26,7 +26,7 @@ pub(super) fn run(rig: &Rig, load: &Load, args: &args::Run, seed: u64, name: &st
     let (faults, mut times) = (Faults::default(), vec![]);
     while (times.len() as u64) < args.count && Instant::now() < until && !rig.ending() {
         let mut planned = plan.next().context("a plan of one kind has an end")?;
-        // Only what must be: the next one is waiting.
+        // Use the shortest duration, to fit in more faults.
         planned.seconds = *kind.seconds.start();
         if one(rig, &faults, planned) != Went::Well {
             break;
@@ -43,7 +43,7 @@ pub(super) fn run(rig: &Rig, load: &Load, args: &args::Run, seed: u64, name: &st
     Ok(faults)
 }
 
-/// Waits until every node answers and every room has acked what was sent from now on; how long it took.
+/// Waits until every node responds and every room has acked a new message. Returns how long that took.
 pub(super) fn recover(rig: &Rig, load: &Load) -> Option<Duration> {
     let healed = Instant::now();
     load.watch_from(rig.journal.now());
@@ -51,7 +51,7 @@ pub(super) fn recover(rig: &Rig, load: &Load) -> Option<Duration> {
         || rig.slots.iter().filter(|slot| rig.claims.serves(slot.number)).all(|slot| of_node(&slot.address).is_ok());
     let well = rig.wait(PATIENCE, || load.all_rooms_took().is_some() && answers());
     if !well && !rig.stopping() {
-        rig.journal.fail(format!("the cluster was not well within {PATIENCE:?}"));
+        rig.journal.fail(format!("the cluster did not recover within {PATIENCE:?}"));
     }
     well.then(|| healed.elapsed())
 }

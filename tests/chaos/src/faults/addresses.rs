@@ -1,5 +1,5 @@
-//! All nodes stop, and come back with other addresses, all at once: as after a move to another network, or a restore
-//! elsewhere. Nodes and routers get settings that name them.
+//! All nodes stop and restart at once with different addresses, as after a move to another network or a restore
+//! elsewhere. Nodes and routers get settings with the new addresses.
 
 use anyhow::Result;
 
@@ -31,7 +31,7 @@ impl Fault for Addresses {
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
         nodes.iter().try_for_each(|node| rig.slots[*node].process.start())?;
-        // As an operator restarts them with the new settings.
+        // Restart the routers with the new settings, as an operator would.
         rig.routers.iter().try_for_each(|router| router.kill().and_then(|()| router.start()))
     }
 }

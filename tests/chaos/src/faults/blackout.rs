@@ -1,4 +1,4 @@
-//! All nodes lose their power at once.
+//! All nodes lose power at once.
 
 use anyhow::Result;
 

@@ -1,5 +1,5 @@
-//! A node's time of day jumps, forward or back, or is hours ahead for minutes. Its monotonic clock goes on, and so do
-//! other faults: a process may start with a wrong clock.
+//! A node's wall clock jumps forward or back, or is hours ahead for several minutes. The monotonic clock is unaffected.
+//! Other faults continue, so a process may start with a wrong clock.
 
 use std::ops::RangeInclusive;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -22,7 +22,7 @@ pub(super) const KIND: Kind = Kind {
     draw: |dice, _| Box::new(Clock { shift_s: [-86_400, -60, -2, 2, 60, 3_600][dice.random_range(0..6)] }),
 };
 
-/// Long enough for all that a node does now and then to be done at the wrong time.
+/// Lasts long enough for all of a node's periodic tasks to run with the wrong time.
 pub(super) const AHEAD: Kind = Kind {
     name: "clock_ahead",
     lane: Lane::Disturb,
@@ -31,9 +31,10 @@ pub(super) const AHEAD: Kind = Kind {
     draw: |dice, _| Box::new(Clock { shift_s: 3_600 * dice.random_range(2..=48) }),
 };
 
-/// The library looks at its file once a second. Another fault may have the process stand still, or start again.
+/// The time allowed for the shift to take effect. libfaketime reads its file once a second, but another fault may pause
+/// or restart the process.
 const FELT: Duration = Duration::from_secs(40);
-/// How near that must be, in seconds: less than half of the least shift.
+/// The tolerance of the observed shift, in seconds. It is less than half of the smallest shift.
 const NEAR: f64 = 0.9;
 
 struct Clock {
@@ -58,13 +59,13 @@ impl Fault for Clock {
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
         let slot = only(rig, nodes)?;
         slot.shift_clock(0)?;
-        // Until the process feels it another clock that goes wrong would be one too many.
+        // Wait until the process sees the correct time, or the next clock fault could leave too many clocks wrong.
         rig.wait(FELT, || slot.process.pid().is_none() || ahead(slot).is_ok_and(|ahead| ahead.start().abs() < NEAR));
         Ok(())
     }
 }
 
-/// Between what and what a node's clock is ahead of ours, in seconds.
+/// Returns bounds on how far a node's clock is ahead of the harness's clock, in seconds.
 fn ahead(slot: &Slot) -> Result<RangeInclusive<f64>> {
     let ours = || Ok::<f64, anyhow::Error>(SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs_f64());
     let before = ours()?;

@@ -1,5 +1,5 @@
-//! Files of a node are damaged while it is down. It must refuse to start and leave them alone, so that its operator can mend
-//! them; a node that runs all the same is not to be trusted, and is wiped and replaced.
+//! Corrupts the files of a stopped node. The node must refuse to start and leave the files unchanged, so that an
+//! operator can repair them. A node that starts anyway cannot be trusted, and is wiped and replaced.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -26,18 +26,18 @@ pub(super) const KIND: Kind = Kind {
     draw: |dice, _| Box::new(Corrupt { dice: StdRng::seed_from_u64(dice.random()), old: vec![] }),
 };
 
-/// Damages one after the other, each mended before the next.
+/// The number of corruptions. Each is repaired before the next.
 const ROUNDS: usize = 6;
-/// How long a node may take to refuse, or to open its data and to answer probes.
+/// The time allowed for a node either to refuse its data, or to open it and respond to probes.
 const DECIDES: Duration = Duration::from_secs(60);
-/// How long one that answers gets to meet damage that it did not see at once.
+/// How long to wait for a running node to hit corruption that it did not detect at startup.
 const MEETS: Duration = Duration::from_secs(2);
-/// How old the older copies are.
+/// The age of the older copies.
 const AGE: Duration = Duration::from_secs(2);
 
 struct Corrupt {
     dice: StdRng,
-    /// Nodes that were replaced.
+    /// The ids of the nodes that were replaced.
     old: Vec<u64>,
 }
 
@@ -73,7 +73,7 @@ impl Fault for Corrupt {
             mend(&original, &path)?;
         }
         slot.process.start()?;
-        let what = format!("{}: {damages} files damaged one after the other, {refusals} refused and mended", slot.name);
+        let what = format!("{}: {damages} files damaged in turn, {refusals} refused and restored", slot.name);
         Ok(if damages > 0 { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
     }
 
@@ -83,7 +83,7 @@ impl Fault for Corrupt {
 }
 
 impl Corrupt {
-    /// A file to damage: the kinds of files are equally likely, however many there are of each.
+    /// Chooses a file to corrupt. All kinds of files are equally likely, however many files each has.
     fn pick(&mut self, slot: &Slot, manner: Manner, aside: &Aside) -> Result<Option<(&'static Target, PathBuf)>> {
         static ALL: [Target; TARGETS.len()] = TARGETS;
         let vital: Vec<&Target> = ALL.iter().filter(|target| target.vital).collect();
@@ -95,7 +95,7 @@ impl Corrupt {
     }
 }
 
-/// Whether a node ends by itself instead of serving.
+/// Starts a node, and returns whether it exits instead of serving.
 pub(crate) fn refuses(rig: &Rig, slot: &Slot) -> Result<bool> {
     slot.process.start()?;
     let ended = || slot.process.pid().is_none() || slot.process.ended().is_some();
@@ -103,7 +103,7 @@ pub(crate) fn refuses(rig: &Rig, slot: &Slot) -> Result<bool> {
     Ok(rig.wait(MEETS, ended))
 }
 
-/// Copies of a node's files, elsewhere.
+/// Copies of a node's files in a separate directory.
 struct Aside {
     directory: PathBuf,
 }
@@ -118,7 +118,7 @@ impl Aside {
         Ok(Self { directory })
     }
 
-    /// Keeps what can be put back later as an older copy.
+    /// Saves copies that can later be restored as stale files.
     fn keep_older(&self, slot: &Slot) -> Result<()> {
         for target in TARGETS {
             for file in target.files(&slot.data())? {
@@ -129,14 +129,14 @@ impl Aside {
         Ok(())
     }
 
-    /// The older copy of a file, if there is one that differs.
+    /// Returns the older copy of a file, if it exists and differs.
     fn older(&self, path: &Path) -> Option<PathBuf> {
         let older = self.directory.join(path.file_name()?);
         let differs = fs::read(&older).ok()? != fs::read(path).ok()?;
         differs.then_some(older)
     }
 
-    /// Where the file is kept that is being damaged.
+    /// Returns the path of the backup of the file that is being corrupted.
     fn original(&self) -> PathBuf {
         self.directory.join("original")
     }
@@ -144,7 +144,7 @@ impl Aside {
 
 impl Drop for Aside {
     fn drop(&mut self) {
-        // What is left is removed by the next one.
+        // The next instance removes any leftovers.
         let _ = fs::remove_dir_all(&self.directory);
     }
 }

@@ -1,4 +1,4 @@
-//! A node gets little of a core: it is not lost, only slow in all that it does.
+//! A node gets only a fraction of a core, so it stays up but is slow at everything.
 
 use anyhow::Result;
 use rand::Rng;
@@ -16,7 +16,7 @@ pub(super) const KIND: Kind = Kind {
 };
 
 struct Cpu {
-    /// Of one core.
+    /// The share of one core.
     percent: u64,
 }
 
@@ -25,7 +25,8 @@ impl Fault for Cpu {
         let slot = only(rig, nodes)?;
         slot.cgroup.limit_cpu(Some(self.percent))?;
         let before = slot.cgroup.cpu_throttled()?;
-        // What a quiet node does may fit into its share. This does not: it shares with the node, and takes several periods.
+        // An idle node may stay within its quota. This write shares the node's cgroup and takes several periods, so it
+        // is throttled.
         slot.write_beside("bs=1M count=64")?;
         let throttled = slot.cgroup.cpu_throttled()? - before;
         let what = format!("{}: {} % of a core; it had to wait {throttled} times", slot.name, self.percent);

@@ -1,4 +1,4 @@
-//! A node is decommissioned under load, and switched off; later a new one comes in its place.
+//! A node is decommissioned under load and switched off. A new node then takes its place.
 
 use anyhow::Result;
 

@@ -1,5 +1,5 @@
-//! A node may open no more files and connections than it has open now. What it closes is taken up at once, by connections
-//! that come and stay.
+//! A node's file descriptor limit is lowered to the number that it has open. Long-lived connections take up any
+//! descriptors that it frees.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -22,31 +22,31 @@ pub(super) const KIND: Kind = Kind {
     draw: |_, _| Box::new(Descriptors { pid: 0, before: String::new(), held: vec![], waits: None }),
 };
 
-/// How soon the last descriptor is taken.
+/// The time allowed for using up the last descriptor.
 const FELT: Duration = Duration::from_secs(20);
-/// Whoever is not answered within this time is not let in, if there is no descriptor left.
+/// A connection counts as not accepted if it gets no response in this time and no descriptor is left.
 const ANSWER: Duration = Duration::from_secs(1);
-/// Between two tries to come in.
+/// The pause between two connection attempts.
 const AGAIN: Duration = Duration::from_millis(100);
-/// How soon whoever waits is let in when there are descriptors again.
+/// The time allowed for accepting the waiting connection once descriptors are available again.
 const LET_IN: Duration = Duration::from_secs(30);
-/// How long a process takes to end once it has closed its connections.
+/// The time that a process may take to exit after closing its connections.
 const ENDS: Duration = Duration::from_secs(5);
 
 struct Descriptors {
     pid: u32,
-    /// `soft:hard`.
+    /// The original limits, as `soft:hard`.
     before: String,
-    /// Connections that took what was left.
+    /// The connections that took the remaining descriptors.
     held: Vec<Knock>,
-    /// The one after them.
+    /// The first connection that was not accepted.
     waits: Option<Knock>,
 }
 
 impl Fault for Descriptors {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
         let slot = only(rig, nodes)?;
-        let pid = slot.process.pid().context("it has just ended")?;
+        let pid = slot.process.pid().context("the process has just exited")?;
         let said = sh(&format!("prlimit --pid {pid} --nofile --noheadings --raw --output SOFT,HARD"))?;
         (self.pid, self.before) = (pid, said.trim().replace(' ', ":"));
         let most = open(pid)?.len() as u64;
@@ -57,7 +57,7 @@ impl Fault for Descriptors {
                 return Ok(Outcome::Installed(format!("{}: {most}, and it ended", slot.name)));
             }
             let Ok(mut knock) = inside(&slot.process.namespace, || Knock::at(&slot.address)) else {
-                // It has just ended, or does not serve yet.
+                // The node has just exited, or is not serving yet.
                 rig.sleep(AGAIN);
                 continue;
             };
@@ -76,15 +76,15 @@ impl Fault for Descriptors {
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
         let slot = only(rig, nodes)?;
-        // The process may have ended, and another with the limits of old ones be in its place.
+        // The process may have exited and been replaced by one with the original limits.
         if has_ended(slot) || slot.process.pid() != Some(self.pid) {
             return Ok(());
         }
         sh(&format!("prlimit --pid {} --nofile={}", self.pid, self.before))?;
         if let Some(mut knock) = self.waits.take() {
-            // The connections of a process that ends break before its end can be seen.
+            // The connections of an exiting process break before its exit is visible.
             let let_in = knock.is_answered(LET_IN)? || rig.wait(ENDS, || has_ended(slot));
-            ensure!(let_in || rig.stopping(), "{} lets nobody in who waited for a descriptor", slot.name);
+            ensure!(let_in || rig.stopping(), "{} does not accept the waiting connection", slot.name);
         }
         self.held.clear();
         Ok(())
@@ -95,13 +95,13 @@ fn has_ended(slot: &Slot) -> bool {
     slot.process.pid().is_none() || slot.process.ended().is_some()
 }
 
-/// Descriptors that a process has open.
+/// Returns the descriptors that a process has open.
 fn open(pid: u32) -> Result<BTreeSet<u64>> {
     let names = std::fs::read_dir(format!("/proc/{pid}/fd"))?;
     Ok(names.filter_map(|name| name.ok()?.file_name().to_str()?.parse().ok()).collect())
 }
 
-/// Whether each number below the limit is taken: the kernel gives no other then.
+/// Whether every number below the limit is in use, in which case the kernel allocates no more.
 fn is_used_up(pid: u32, most: u64) -> bool {
     open(pid).is_ok_and(|open| (0..most).all(|number| open.contains(&number)))
 }

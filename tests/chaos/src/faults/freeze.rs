@@ -1,5 +1,5 @@
-//! All of a node's threads stand still at once, as in a virtual machine that is moved: no signal reaches them, not even one that
-//! kills.
+//! Freezes all of a node's threads at once, as during a virtual machine migration. No signal reaches them, not even
+//! SIGKILL.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::rig::Rig;
 pub(super) const KIND: Kind =
     Kind { name: "freeze", lane: Lane::Disturb, needs: Needs::Node, seconds: 1..=15, draw: |_, _| Box::new(Freeze) };
 
-/// How long the kernel may take: a thread that waits for the disk stands still after that.
+/// The time allowed for the freeze. A thread that waits for the disk freezes only afterwards.
 const STANDS: Duration = Duration::from_secs(5);
 
 struct Freeze;
@@ -20,12 +20,12 @@ struct Freeze;
 impl Fault for Freeze {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
         let slot = only(rig, nodes)?;
-        let pid = slot.process.pid().context("it has just ended")?;
+        let pid = slot.process.pid().context("the process has just exited")?;
         slot.cgroup.freeze()?;
         Ok(if rig.wait(STANDS, || slot.cgroup.is_frozen(pid).is_ok_and(|frozen| frozen)) {
             Outcome::Installed(slot.name.clone())
         } else {
-            Outcome::Indeterminate(format!("{} does not stand still", slot.name))
+            Outcome::Indeterminate(format!("{} is not frozen", slot.name))
         })
     }
 

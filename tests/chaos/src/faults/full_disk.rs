@@ -1,4 +1,4 @@
-//! A node's disk fills up: nearly, so that it takes no more messages, or wholly.
+//! A node's disk fills up, either completely or enough for the node to refuse messages.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -21,10 +21,10 @@ pub(super) const KIND: Kind = Kind {
     draw: |dice, _| Box::new(FullDisk { left: [300 << 20, 20 << 20, 0][dice.random_range(0..3)], filler: None }),
 };
 
-/// So soon a node takes no more messages, or ends.
+/// The time allowed for the node to refuse messages or exit.
 const FELT: Duration = Duration::from_secs(5);
 
-/// Bytes that are spared in one try after the other.
+/// The extra bytes left free in successive attempts to fill the disk.
 const SPARE: [u64; 4] = [1 << 20, 4 << 20, 16 << 20, 64 << 20];
 
 struct FullDisk {
@@ -38,7 +38,7 @@ impl Fault for FullDisk {
         let slot = only(rig, nodes)?;
         let filler = slot.volume.path().join("filler");
         self.filler = Some(filler.clone());
-        // The node writes meanwhile, gigabytes where it takes a snapshot: what was free may not be any more.
+        // The node keeps writing, gigabytes during a snapshot, so the free space may shrink before it is allocated.
         let fill = |spare: u64| -> Result<()> {
             let take = slot.volume.free_bytes()?.saturating_sub(self.left + spare);
             let filled = sh(&format!("fallocate -l {take} {}", filler.display()));
@@ -53,17 +53,17 @@ impl Fault for FullDisk {
         Ok(if rig.wait(FELT, felt) {
             Outcome::Installed(what)
         } else {
-            Outcome::Indeterminate(format!("{what}: it takes messages all the same"))
+            Outcome::Indeterminate(format!("{what}: it still accepts messages"))
         })
     }
 
     fn undo(&mut self, rig: &Rig, nodes: &[usize]) -> Result<()> {
         if let Some(filler) = self.filler.take().filter(|filler| filler.exists()) {
             std::fs::remove_file(filler)?;
-            // Or a power cut that follows would bring it back, for ever.
+            // Without the sync, a later power failure could bring the filler back permanently.
             std::fs::File::open(only(rig, nodes)?.volume.path())?.sync_all()?;
         }
-        // It may have ended for want of space; the supervisor starts it again.
+        // The node may have exited for lack of space. The supervisor restarts it.
         only(rig, nodes).map(drop)
     }
 }

@@ -1,4 +1,4 @@
-//! Syncs of a node fail with an IO error: it must end at once, and retry nothing.
+//! A node's syncs fail with an I/O error. The node must exit at once, without retrying.
 
 use std::time::Duration;
 
@@ -18,9 +18,9 @@ pub(super) const KIND: Kind = Kind {
     draw: |_, _| Box::new(IoError { tracer: None }),
 };
 
-/// Nodes sync all the time: one fails so soon, or there is nothing to sync.
+/// Nodes sync constantly. If no sync fails in this time, there was nothing to sync.
 const FAILS: Duration = Duration::from_secs(10);
-/// How long a node may outlive a failed sync.
+/// How long a node may keep running after a failed sync.
 const ENDS: Duration = Duration::from_secs(5);
 
 struct IoError {
@@ -30,9 +30,9 @@ struct IoError {
 impl Fault for IoError {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
         let slot = only(rig, nodes)?;
-        let pid = slot.process.pid().context("it has just ended")?.to_string();
+        let pid = slot.process.pid().context("the process has just exited")?.to_string();
         let told = rig.paths.logs.join(format!("{}.strace", slot.name));
-        // An old one tells of another fault; there may be none.
+        // Remove the output of an earlier fault, if there is any.
         let _ = std::fs::remove_file(&told);
         let path = told.display().to_string();
         let inject = "inject=fdatasync,fsync:error=EIO";
@@ -53,7 +53,7 @@ impl Fault for IoError {
             return Ok(Outcome::Indeterminate(format!("{} has synced nothing", slot.name)));
         }
         if !rig.wait(ENDS, || slot.process.pid().is_none() || slot.process.ended().is_some()) && !rig.stopping() {
-            rig.journal.fail(format!("{} goes on after a failed sync", slot.name));
+            rig.journal.fail(format!("{} keeps running after a failed sync", slot.name));
         }
         Ok(Outcome::Installed(slot.name.clone()))
     }

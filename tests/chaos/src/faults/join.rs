@@ -17,18 +17,18 @@ pub(super) const KIND: Kind = Kind {
     draw: |_, _| Box::new(Join { joined: None }),
 };
 
-/// How long another fault may have its hands on the node when it is to go.
+/// How long to wait for another fault to release the node before it is removed.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Join {
-    /// The place and the node.
+    /// The slot number and the node id.
     joined: Option<(usize, u64)>,
 }
 
 impl Fault for Join {
     fn install(&mut self, rig: &Rig, _: &[usize]) -> Result<Outcome> {
         let free = rig.slots.iter().find(|slot| !rig.claims.serves(slot.number));
-        let slot = free.context("there is no free place for a node")?;
+        let slot = free.context("there is no free slot for a node")?;
         let id = start_at(rig, slot)?;
         self.joined = Some((slot.number, id));
         await_share(rig, id)?;
@@ -40,7 +40,7 @@ impl Fault for Join {
         rig.operator.decommission(id)?;
         await_gone(rig, &[id])?;
         rig.claims.set_serving(number, false);
-        let _hands = rig.claims.take_node(number, PATIENCE).context("another fault does not let go of the node")?;
+        let _hands = rig.claims.take_node(number, PATIENCE).context("another fault does not release the node")?;
         rig.slots[number].wipe()
     }
 }

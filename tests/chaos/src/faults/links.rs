@@ -1,4 +1,4 @@
-//! Links that carry nothing, or not all: pairs of addresses under a filter of the network.
+//! Links that drop some or all packets, implemented by filtering pairs of addresses.
 
 use std::slice::from_ref;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::host::network::{Filter, SITES, dropped, filter, unfilter};
 use crate::rig::Rig;
 use crate::slot::Slot;
 
-/// Two nodes do not hear each other; both hear all others.
+/// Two nodes cannot reach each other, but both can reach all other hosts.
 pub(super) const PARTITION: Kind = kind("partition", Needs::Link(Filter::Cut), 15, |_, seconds| {
     Links::draw(seconds, Filter::Cut, |rig, nodes| {
         let [a, b] = two(rig, nodes)?;
@@ -21,7 +21,7 @@ pub(super) const PARTITION: Kind = kind("partition", Needs::Link(Filter::Cut), 1
     })
 });
 
-/// A node hears another, and is not heard by it.
+/// Packets between two nodes are dropped in one direction.
 pub(super) const ONE_WAY: Kind = kind("one_way", Needs::Link(Filter::Cut), 15, |_, seconds| {
     Links::draw(seconds, Filter::Cut, |rig, nodes| {
         let [a, b] = two(rig, nodes)?;
@@ -30,7 +30,7 @@ pub(super) const ONE_WAY: Kind = kind("one_way", Needs::Link(Filter::Cut), 15, |
     })
 });
 
-/// A fifth of the packets from and to a node is lost.
+/// A fifth of the packets from and to a node are lost.
 pub(super) const LOSS: Kind = kind("loss", Needs::Links(Filter::Lossy), 15, |_, seconds| {
     Links::draw(seconds, Filter::Lossy, |rig, nodes| {
         let node = only(rig, nodes)?;
@@ -39,7 +39,7 @@ pub(super) const LOSS: Kind = kind("loss", Needs::Links(Filter::Lossy), 15, |_, 
     })
 });
 
-/// A site is cut off from the others, routers and all.
+/// A site, including its routers, is partitioned from the other sites.
 pub(super) const SITE_CUT: Kind = kind("site_cut", Needs::Border(Filter::Cut), 12, |_, seconds| {
     Links::draw(seconds, Filter::Cut, |rig, sites| {
         let site = sole(sites)?;
@@ -53,13 +53,13 @@ const fn kind(name: &'static str, needs: Needs, longest: u64, draw: fn(&mut StdR
     Kind { name, lane: Lane::Disturb, needs, seconds: 3..=longest, draw }
 }
 
-/// Nodes and routers talk all the time: something is dropped so soon, or the filter does not work.
+/// Nodes and routers communicate constantly. If no packet is dropped in this time, the filter does not work.
 const TAKES_HOLD: Duration = Duration::from_secs(3);
 
-/// Addresses from which and to which.
+/// Source and destination addresses.
 pub(crate) type Pairs = Vec<(String, String)>;
 
-/// Which pairs, by the numbers of what was given, and how they are called.
+/// Maps the claimed numbers to the address pairs to filter, and a description.
 type Choose = fn(&Rig, &[usize]) -> Result<(Pairs, String)>;
 
 struct Links {
@@ -79,7 +79,7 @@ impl Fault for Links {
     fn install(&mut self, rig: &Rig, numbers: &[usize]) -> Result<Outcome> {
         let (pairs, what) = (self.choose)(rig, numbers)?;
         let before = dropped(self.filter)?;
-        // The kernel lifts the filter after its time, whatever becomes of this program.
+        // The kernel removes the filter after its timeout, even if this program dies.
         filter(self.filter, &pairs, self.seconds + 1)?;
         self.filtered = pairs;
         let took_hold = rig.wait(TAKES_HOLD, || dropped(self.filter).is_ok_and(|now| now > before));
@@ -96,7 +96,7 @@ impl Fault for Links {
     }
 }
 
-/// From each of the first to each of the second.
+/// Pairs each address in `from` with each address in `to`.
 pub(crate) fn pairs(from: &[String], to: &[String]) -> Pairs {
     from.iter().flat_map(|a| to.iter().map(move |b| (a.clone(), b.clone()))).collect()
 }
@@ -105,7 +105,7 @@ pub(crate) fn both_ways(from: &[String], to: &[String]) -> Pairs {
     [pairs(from, to), pairs(to, from)].concat()
 }
 
-/// The two nodes that a fault got.
+/// Returns the two nodes that a fault claimed.
 fn two<'a>(rig: &'a Rig, nodes: &[usize]) -> Result<[&'a Slot; 2]> {
     let [a, b] = *nodes else { bail!("two nodes are needed, and {nodes:?} were given") };
     Ok([&rig.slots[a], &rig.slots[b]])

@@ -1,4 +1,5 @@
-//! A node gets no more memory than it has now: its page cache goes, and if that is not enough, the kernel ends it.
+//! Limits a node's memory to at most its current use. The kernel evicts its page cache, and kills it if that is not
+//! enough.
 
 use anyhow::Result;
 
@@ -9,7 +10,7 @@ use crate::rig::Rig;
 pub(super) const KIND: Kind =
     Kind { name: "memory", lane: Lane::Disturb, needs: Needs::Node, seconds: 4..=15, draw: |_, _| Box::new(Memory) };
 
-/// How much the bound is lowered at a time, bytes.
+/// The step by which the limit is lowered, in bytes.
 const STEP: u64 = 4 << 20;
 
 struct Memory;
@@ -18,7 +19,7 @@ impl Fault for Memory {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
         let slot = only(rig, nodes)?;
         let used = slot.cgroup.memory_used()?;
-        // Down until the kernel finds nothing more to reclaim.
+        // Lower the limit until the kernel can reclaim nothing more.
         let mut bound = None;
         let mut next = used;
         while next > STEP && slot.cgroup.limit_memory(Some(next)).is_ok() {
@@ -29,10 +30,11 @@ impl Fault for Memory {
             return Ok(Outcome::Indeterminate(format!("{}: {} MiB could not be bounded", slot.name, used >> 20)));
         };
         let before = slot.cgroup.memory_refused()?;
-        // Far more than there can be left: pages for it must be taken from the node. It may be ended, or end the node: that is felt, too.
+        // This write needs far more memory than is left, so pages are taken from the node. If the kernel kills the
+        // writer or the node instead, that also counts as an effect.
         slot.write_beside("bs=1M count=16 conv=fsync")?;
         let refused = slot.cgroup.memory_refused()? - before;
-        let what = format!("{}: {} of {} MiB; {refused} times there was no more", slot.name, bound >> 20, used >> 20);
+        let what = format!("{}: {} of {} MiB; the limit was hit {refused} times", slot.name, bound >> 20, used >> 20);
         Ok(if refused > 0 { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
     }
 

@@ -1,4 +1,4 @@
-//! Faults, a file for each kind.
+//! The kinds of faults, one per file.
 
 mod addresses;
 mod blackout;
@@ -37,57 +37,55 @@ use crate::claims::Needs;
 use crate::rig::Rig;
 use crate::slot::Slot;
 
-/// Something that breaks, and is healed after a while. How it strikes was drawn when it was planned; where is what was free of what
-/// its kind needs, given as numbers of nodes, of a router or of a site.
+/// A fault that is injected, and repaired after a while. Its parameters are drawn when it is planned. Its target is
+/// whichever claimed resource was free, given as the numbers of nodes, a router or a site.
 pub(crate) trait Fault: Send {
-    /// Breaks something, and sees to it that it took hold.
+    /// Injects the fault, and checks that it took effect.
     ///
     /// # Errors
-    /// The means do not work on this machine.
+    /// Fails if the injection mechanism does not work on this machine.
     fn install(&mut self, rig: &Rig, numbers: &[usize]) -> Result<Outcome>;
 
-    /// Heals it, also after an installation that failed half-way.
+    /// Repairs the fault. It is also called after a partly failed installation.
     ///
     /// # Errors
-    /// It is not healed: the run fails.
+    /// Fails if the fault cannot be repaired, which fails the run.
     fn undo(&mut self, rig: &Rig, numbers: &[usize]) -> Result<()>;
 }
 
-/// What became of an installation.
+/// The result of injecting a fault.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// It took hold; what it struck.
+    /// The fault took effect on the described target.
     Installed(String),
-    /// It could not be done.
+    /// The fault could not be injected.
     Skipped(String),
-    /// It was done, but nothing shows that it took hold.
+    /// The fault was injected, but there is no evidence of an effect.
     Indeterminate(String),
 }
 
-/// Which faults overlap.
+/// Determines which faults may overlap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Lane {
-    /// Several at once. Nothing that was synced is lost by it.
+    /// Faults that lose no synced data. Several can be active at once.
     Disturb,
-    /// One at a time, as it takes a replica of some shards away for good, or needs all of them; other faults go on meanwhile.
+    /// Faults that permanently remove a replica of some shards, or need all replicas. Only one is active at a time,
+    /// although faults of the other lane continue.
     Displace,
 }
 
-/// A kind of faults.
+/// A kind of fault.
 pub(crate) struct Kind {
-    /// Its name.
     pub(crate) name: &'static str,
-    /// Which faults overlap with it.
     pub(crate) lane: Lane,
-    /// What it must have to itself: until it is healed, or, where it displaces, until it is installed.
+    /// The resources that the fault claims until it is repaired or, in [`Lane::Displace`], until it is installed.
     pub(crate) needs: Needs,
-    /// How long it lasts, in seconds.
+    /// The range of its duration, in seconds.
     pub(crate) seconds: RangeInclusive<u64>,
-    /// Draws one that lasts so many seconds.
+    /// Creates a random fault of this kind with the given duration in seconds.
     pub(crate) draw: fn(&mut StdRng, u64) -> Box<dyn Fault>,
 }
 
-/// All kinds.
 pub(crate) const KINDS: [Kind; 31] = [
     addresses::KIND,
     blackout::KIND,
@@ -122,12 +120,12 @@ pub(crate) const KINDS: [Kind; 31] = [
     wipe::KIND,
 ];
 
-/// The one node that a fault got.
+/// Returns the single node that a fault claimed.
 fn only<'a>(rig: &'a Rig, nodes: &[usize]) -> Result<&'a Slot> {
     rig.slots.get(sole(nodes)?).context("there is no such node")
 }
 
-/// The one number that a fault got.
+/// Returns the single number that a fault claimed.
 fn sole(numbers: &[usize]) -> Result<usize> {
     numbers.first().copied().context("nothing was given")
 }

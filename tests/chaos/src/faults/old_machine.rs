@@ -1,5 +1,5 @@
-//! A node's machine is switched off for so long that it is decommissioned, and another one takes its place. Then it is
-//! switched on again, with its old disk: it must be turned away, and say so.
+//! A node is switched off for so long that it is decommissioned and replaced. It is then switched on again with its old
+//! disk. The cluster must reject it, and the node must report why.
 
 use anyhow::{Context, Result};
 
@@ -18,7 +18,7 @@ pub(super) const KIND: Kind = Kind {
 };
 
 struct OldMachine {
-    /// Who takes its place.
+    /// The id of the replacement node.
     fresh: Option<u64>,
 }
 
@@ -26,7 +26,7 @@ impl Fault for OldMachine {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
         let slot = only(rig, nodes)?;
         let free = rig.slots.iter().find(|slot| !rig.claims.serves(slot.number));
-        let successor = free.context("there is no free place for a node")?;
+        let successor = free.context("there is no free slot for a node")?;
         let old = ids(rig, slot)?;
         slot.process.kill()?;
         rig.claims.set_serving(slot.number, false);
@@ -39,10 +39,10 @@ impl Fault for OldMachine {
         let ended = ends_by_itself(rig, slot);
         let words = slot.process.last_words();
         if !ended || !words.contains("decommissioned") {
-            let what = if ended { "ends without saying why" } else { "goes on" };
+            let what = if ended { "exits without a reason" } else { "keeps running" };
             rig.journal.fail(format!("{} was decommissioned as {old:?}, and {what}: {words}", slot.name));
         }
-        // From now on this is the free place.
+        // This slot is now the free one.
         slot.wipe()?;
         Ok(Outcome::Installed(format!("{}: {old:?}, {words}", slot.name)))
     }

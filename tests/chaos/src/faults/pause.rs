@@ -1,4 +1,4 @@
-//! A node's process stands still, and does not know it when it goes on.
+//! A node's process is paused, and is unaware of the pause when it resumes.
 
 use anyhow::{Context, Result};
 use rustix::process::Signal;
@@ -16,13 +16,13 @@ impl Fault for Pause {
     fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
         let slot = only(rig, nodes)?;
         slot.process.signal(Signal::STOP)?;
-        let pid = slot.process.pid().context("it has just ended")?;
+        let pid = slot.process.pid().context("the process has just exited")?;
         let stands = || {
             let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
             stat.rsplit_once(") ").is_some_and(|(_, state)| state.starts_with('T'))
         };
         if !rig.wait(std::time::Duration::from_secs(2), stands) {
-            return Ok(Outcome::Indeterminate(format!("{} does not stand still", slot.name)));
+            return Ok(Outcome::Indeterminate(format!("{} is not paused", slot.name)));
         }
         Ok(Outcome::Installed(slot.name.clone()))
     }

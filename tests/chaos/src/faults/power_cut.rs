@@ -1,4 +1,4 @@
-//! One node loses its power: what it had not synced is gone.
+//! One node loses power, and with it all unsynced data.
 
 use anyhow::Result;
 

@@ -1,5 +1,5 @@
-//! All nodes lose their power at once, and `hansard recover` makes a cluster of copies of all disks but one, beside the
-//! cluster that goes on. Where it says that nothing is missing, all that was acked must be there.
+//! All nodes lose power at once. `hansard recover` then builds a side cluster from copies of all disks but one, while
+//! the main cluster resumes. If it reports that nothing is missing, all acked data must be present.
 
 use std::thread;
 
@@ -23,18 +23,18 @@ pub(super) const KIND: Kind = Kind {
     draw: |dice, _| Box::new(Recovery { lost: dice.random_range(0..1_000), ahead: dice.random(), left: None }),
 };
 
-/// The exit code by which it asks for the word.
+/// The exit code with which `hansard recover` asks for the confirmation word.
 const ASKS: i32 = 3;
 
 struct Recovery {
-    /// Which disk is lost.
+    /// Selects the disk that is lost.
     lost: usize,
-    /// The clock of the recovered node is years ahead.
+    /// Whether the clock of the recovered node is years ahead.
     ahead: bool,
     left: Option<Left>,
 }
 
-/// What is left of the cluster.
+/// The copied disks, and the data that was acked before the power failure.
 struct Left {
     beside: Beside,
     copies: Vec<String>,
@@ -64,13 +64,14 @@ impl Fault for Recovery {
         if is_whole(&told) {
             return beside.show(rig, &acked, self.ahead);
         }
-        // A replica was on its way to another node.
+        // This happens if a replica was moving to another node.
         rig.journal.say(format!("recovery: the newest may be missing, and is not looked for:\n{told}"));
         beside.show(rig, &acked.oldest(), self.ahead)
     }
 }
 
-/// Copies the data of those that belong to the cluster, all at once: nobody is served meanwhile. Where the copies are.
+/// Copies the data of the nodes that belong to the cluster, and returns the paths. The copies run in parallel, because
+/// the cluster is down meanwhile.
 fn copy(slots: &[&Slot], beside: &Beside) -> Result<Vec<String>> {
     let one = |slot: &Slot| {
         let found = Preview::of(&RealDisk::new(slot.data()))?;
@@ -86,7 +87,7 @@ fn copy(slots: &[&Slot], beside: &Beside) -> Result<Vec<String>> {
     })
 }
 
-/// Whether it says of every shard that nothing is missing.
+/// Whether the output of `hansard recover` says that no shard is missing anything.
 fn is_whole(told: &str) -> bool {
     let is_shard = |line: &&str| line.starts_with("shard ") || line.starts_with("the meta shard");
     told.lines().map(str::trim).filter(is_shard).all(|line| line.ends_with("nothing"))
@@ -97,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_shard_that_may_lack_something_is_enough() {
+    fn report_is_incomplete_if_any_shard_may_lack_entries() {
         let whole = "the meta shard  4 of 5  /a  nothing\nshard 0  2 of 3  /b  nothing\nnot here: node1\n";
         assert!(is_whole(whole));
         assert!(!is_whole(&format!("{whole}shard 1  1 of 3  /a  perhaps the newest entries\n")));

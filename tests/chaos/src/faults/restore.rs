@@ -1,5 +1,5 @@
-//! The newest backup is restored beside the cluster, while backups and other faults go on. It must have all that was
-//! acked before it was begun.
+//! Restores the newest backup into a side cluster, while backups and other faults continue. The backup must contain
+//! everything that was acked before it started.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -22,18 +22,18 @@ pub(super) const KIND: Kind = Kind {
     draw: |dice, _| Box::new(Restore { ahead: dice.random(), taken: None }),
 };
 
-/// Of so many new backups the last was begun after the first was waited for: a full one that was under way ends the
-/// chain before it at the same moment.
+/// The number of new backups to wait for, so that the last one started after the wait began. A full backup that was in
+/// progress completes together with the previous chain, which accounts for two.
 const BACKUPS: usize = 3;
-/// How long they may take, faults included.
+/// The time allowed for these backups, including delays from faults.
 const TAKEN: Duration = Duration::from_secs(900);
-/// Between two looks for them.
+/// The interval between two listings of the backups.
 const LOOK: Duration = Duration::from_secs(2);
 
 struct Restore {
-    /// The clock of the restored node is years ahead.
+    /// Whether the clock of the restored node is years ahead.
     ahead: bool,
-    /// Where a copy of the backups is, and what they must have.
+    /// The side cluster with a copy of the backups, and the data that they must contain.
     taken: Option<(Beside, Acked)>,
 }
 
@@ -42,7 +42,7 @@ impl Fault for Restore {
         let acked = rig.ledger.now();
         let mut before = None;
         let mut are_taken = || {
-            // A list fails where an old backup is deleted meanwhile.
+            // Listing fails if an old backup is deleted at the same time.
             let Ok(now) = backups(rig) else { return false };
             now.difference(before.get_or_insert_with(|| now.clone())).count() >= BACKUPS
         };
@@ -54,7 +54,7 @@ impl Fault for Restore {
         if rig.ending() {
             return Ok(Outcome::Indeterminate("the run was ended before".to_owned()));
         }
-        // The schedule deletes them within minutes, some while they are linked.
+        // The schedule deletes backups within minutes, possibly while they are being hard-linked.
         let beside = Beside::new(rig)?;
         attempt(&format!("cp -al {} {}", rig.paths.backups.display(), beside.path("backups").display()));
         self.taken = Some((beside, acked));
@@ -70,7 +70,7 @@ impl Fault for Restore {
     }
 }
 
-/// The ids of the backups that are there.
+/// Returns the ids of the existing backups.
 fn backups(rig: &Rig) -> Result<BTreeSet<String>> {
     let listed = sh(&format!("{} backup list --output json --store {}", rig.hansard, rig.paths.backups.display()))?;
     let id = |line| Some(serde_json::from_str::<serde_json::Value>(line).ok()?["id"].as_str()?.to_owned());

@@ -1,5 +1,6 @@
-//! A node's folder is put back to an older copy, as volume snapshots and backups do it: the node must be turned away.
-//! Then it is taken in again as its manual says, while other faults go on; what was in the folder must have been kept.
+//! A node's data directory is rolled back to an older copy, as by a volume snapshot or file backup. The cluster must
+//! reject the node. It then rejoins as the manual describes, while other faults continue, and must preserve the
+//! directory's old content.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -29,23 +30,23 @@ pub(super) const KIND: Kind = Kind {
     },
 };
 
-/// What has a node begin anew whose folder is that of the node with this id, and keep what it had.
+/// The variable that makes the node with the given id rejoin as a new node, and keep its old data.
 const REJOIN: &str = "HANSARD_REJOIN";
 
 struct RestoredFolder {
-    /// The copy is made while the node runs, at one moment, as a volume's snapshot is; else after it was stopped.
+    /// Whether the copy is a point-in-time snapshot of the running node. Otherwise the node is stopped for the copy.
     of_running: bool,
-    /// How much older the copy is.
+    /// The age of the copy when it is restored.
     age: Duration,
     stage: Stage,
 }
 
-/// How far it has come.
+/// The progress of the fault.
 enum Stage {
     Whole,
-    /// The node was turned away, and begins anew: its id, and what its folder held.
+    /// The node was rejected and is rejoining. Holds its id and the content of its directory.
     TurnedAway(u64, BTreeMap<String, Shard>),
-    /// It was not, and these were replaced.
+    /// The node was not rejected, so the nodes with these ids were replaced.
     Replaced(Vec<u64>),
 }
 
@@ -84,7 +85,7 @@ impl Fault for RestoredFolder {
         await_gone(rig, &[id])?;
         await_share(rig, fresh)?;
         let kept = slot.data().join(format!("kept-{id}"));
-        ensure!(held(&kept)? == *shards, "{} does not hold what the node was turned away with", kept.display());
+        ensure!(held(&kept)? == *shards, "{} does not hold the rejected node's data", kept.display());
         Ok(fs::remove_dir_all(kept)?)
     }
 }

@@ -1,5 +1,5 @@
-//! A replica leaves a node and comes back to it; then the node's process is killed, soon: its disk may still say that
-//! the replica is gone. All that the node had of it must be there, as of one that never left.
+//! A replica moves off a node and back, and the node is killed soon afterwards, when its disk may still mark the
+//! replica as removed. The node must keep all of the replica's data, as if it had never left.
 
 use std::time::{Duration, Instant};
 
@@ -17,33 +17,33 @@ use crate::slot::Slot;
 
 pub(super) const KIND: Kind = Kind {
     name: "returned_replica",
-    // Whoever takes replicas away for good would find one on its way, and have it go elsewhere.
+    // An overlapping fault that removes replicas would find this one in transit, and send it elsewhere.
     lane: Lane::Displace,
-    // It takes the node itself: which one, depends on where replicas are.
+    // The fault claims a node itself, because the choice depends on replica placement.
     needs: Needs::Nothing,
     seconds: 0..=0,
     draw: |_, _| Box::new(ReturnedReplica),
 };
 
-/// How long it may take until a replica can go and come back: nodes are out of reach now and then, and replicas still on
-/// their way after what was displaced before.
+/// How long to wait for a replica that can make the trip. Nodes may be unreachable, and replicas may still be moving
+/// after an earlier fault.
 const FOUND: Duration = Duration::from_secs(300);
-/// How long others may have the node before.
+/// How long to wait for other faults to release the node.
 const PATIENCE: Duration = Duration::from_secs(600);
-/// How long it may take until a node has removed what has moved away: it keeps it for a minute, and each of its starts
-/// begins that anew.
+/// The time allowed for a node to delete a replica that moved away. It keeps the data for a minute, counted again from
+/// each restart.
 const REMOVED: Duration = Duration::from_secs(300);
-/// What a node has applied is synced so soon.
+/// A node syncs applied entries within this time.
 const SYNCED: Duration = Duration::from_secs(1);
 
 struct ReturnedReplica;
 
-/// A replica that can go from one node to another and back.
+/// A possible move of a replica to another node and back.
 struct Trip {
     shard: String,
     home: u64,
     away: u64,
-    /// The address of its home.
+    /// The address of the `home` node.
     address: String,
 }
 
@@ -54,9 +54,9 @@ impl Fault for ReturnedReplica {
         };
         let slot = rig.slot_at(&address)?;
         let _taken =
-            rig.claims.take_node(slot.number, PATIENCE).context("another fault does not let go of the node")?;
+            rig.claims.take_node(slot.number, PATIENCE).context("another fault does not release the node")?;
         bring_up(rig, &[slot.number]);
-        // Much may have moved while others had the node.
+        // Replicas may have moved while other faults held the node.
         let trip = find(rig, |trip| trip.address == address).context("no replica of the node can go and come back")?;
         move_replica(rig, &trip.shard, trip.home, trip.away)?;
         let until = Instant::now() + REMOVED;
@@ -85,7 +85,7 @@ impl Fault for ReturnedReplica {
     }
 }
 
-/// Waits until there is such a trip.
+/// Waits for a trip that satisfies `wanted`.
 fn find(rig: &Rig, wanted: impl Fn(&Trip) -> bool) -> Option<Trip> {
     let mut found = None;
     rig.wait(FOUND, || {
@@ -95,15 +95,15 @@ fn find(rig: &Rig, wanted: impl Fn(&Trip) -> bool) -> Option<Trip> {
     found
 }
 
-/// The newest entry that a node has applied of a shard, if it has the shard, and answers.
+/// Returns a shard's applied index on a node: `None` if the node does not respond, `Some(None)` if it lacks the shard.
 fn applied(slot: &Slot, shard: &str) -> Option<Option<u64>> {
     let replicas = of_node(&slot.address).ok()?;
     Some(replicas.get(shard).map(|(applied, _)| *applied))
 }
 
-/// Replicas that nobody moves but the operator, those of the quietest shards first, whose logs are the likeliest to be
-/// whole. The two nodes share a site, so that placement has no reason to; it evens out how many each of them has with
-/// another replica, of an earlier shard.
+/// Returns the trips that automatic placement will not interfere with. The quietest shards come first, as their logs
+/// are the least likely to be compacted. The two nodes share a site, so placement has no reason to move the replica. It
+/// balances their replica counts with a replica of an earlier shard instead.
 fn trips(status: &GetClusterStatusResponse) -> Vec<Trip> {
     let votes = |shard: &Shard, node: &Node| shard.voters.contains(&node.id);
     let stays = |node: &&Node| node.state == i32::from(NodeState::Active) && node.reachable;
@@ -153,12 +153,12 @@ mod tests {
     }
 
     #[test]
-    fn a_replica_goes_to_a_neighbour_that_can_give_another_one_for_it() {
+    fn trip_targets_same_site_node_with_replica_to_swap() {
         let all: &[u64] = &[1, 2, 3, 4, 5];
         let found =
             trips(&status([("meta", all, 1), ("0", &[3, 1, 2], 5), ("1", &[3, 4, 5], 9), ("2", &[3, 1, 5], 7)]));
         let found = &found[0];
-        // Of shard 2 node 1 has a replica, node 4 none, and that has one of shard 1.
+        // Node 1 has a replica of shard 2 and node 4 does not. Node 4 has a replica of shard 1.
         assert_eq!((&*found.shard, found.home, found.away, &*found.address), ("id of 2", 1, 4, "n1:1"));
         assert!(
             trips(&status([("meta", all, 1), ("0", &[3, 1, 2], 5), ("1", &[3, 1, 2], 9), ("2", &[3, 1, 2], 7)]))

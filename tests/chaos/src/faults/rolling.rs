@@ -1,4 +1,4 @@
-//! All nodes are restarted in order, one after the other, as for an upgrade.
+//! Restarts all nodes gracefully, one at a time, as for an upgrade.
 
 use std::time::Duration;
 
@@ -17,9 +17,9 @@ pub(super) const KIND: Kind = Kind {
     draw: |_, _| Box::new(Rolling),
 };
 
-/// How long another fault may have its hands on a node before that one is left out.
+/// How long to wait for another fault to release a node before skipping the node.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// How long a node gets to come up before the next one goes.
+/// The time that a node gets to start before the next one stops.
 const PAUSE: Duration = Duration::from_millis(1_500);
 
 struct Rolling;
@@ -36,7 +36,7 @@ impl Fault for Rolling {
             rig.sleep(PAUSE);
         }
         Ok(match restarted {
-            0 => Outcome::Indeterminate("all nodes were in other hands".to_owned()),
+            0 => Outcome::Indeterminate("all nodes were claimed by other faults".to_owned()),
             _ => Outcome::Installed(format!("{restarted} nodes")),
         })
     }

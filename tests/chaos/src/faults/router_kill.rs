@@ -1,4 +1,4 @@
-//! A router's process is killed: its clients go to another one, with the same request ids.
+//! A router's process is killed. Its clients retry at another router with the same request ids.
 
 use anyhow::Result;
 

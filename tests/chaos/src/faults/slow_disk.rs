@@ -1,4 +1,4 @@
-//! A node's disk takes few writes a second.
+//! Limits a node's disk to a few writes per second.
 
 use std::time::{Duration, Instant};
 
@@ -18,17 +18,17 @@ pub(super) const KIND: Kind = Kind {
     draw: |dice, _| Box::new(SlowDisk { writes: dice.random_range(10..=60), device: String::new() }),
 };
 
-/// They take half a second, but for what the kernel gives in advance.
+/// The minimum duration of the test writes. They should take half a second, less the kernel's burst allowance.
 const FELT: Duration = Duration::from_millis(250);
 
 struct SlowDisk {
-    /// Per second.
+    /// The limit, in writes per second.
     writes: u64,
     device: String,
 }
 
 impl SlowDisk {
-    /// How long half as many synced writes take as the disk may do in a second, beside the node's own.
+    /// Times half a second's worth of synced writes, made in addition to the node's own.
     fn write_some(&self, slot: &Slot) -> Result<Duration> {
         let before = Instant::now();
         let written = slot.write_beside(&format!("bs=4k count={} oflag=dsync", self.writes / 2))?;

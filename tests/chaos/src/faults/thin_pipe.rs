@@ -1,4 +1,4 @@
-//! Little fits through the line to a site.
+//! Limits the bandwidth of a site's WAN link.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ pub(super) const KIND: Kind = Kind {
     draw: |dice, _| Box::new(ThinPipe { kilobits: dice.random_range(200..=2_000) }),
 };
 
-/// Nodes talk all the time: so soon something has to wait, or the pipe is not thin.
+/// Nodes communicate constantly. If no packet is queued in this time, the limit has no effect.
 const FELT: Duration = Duration::from_secs(5);
 
 struct ThinPipe {

@@ -1,4 +1,4 @@
-//! A site moves far away: what goes in and out takes its time.
+//! Adds latency to all traffic in and out of a site.
 
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
@@ -30,7 +30,7 @@ impl Fault for WanDelay {
         let site = sole(sites)?;
         self.carrier = Some(delay(rig, site, self.delay_ms)?);
         let slot = rig.slots.iter().find(|slot| slot.site == site).context("a site has nodes")?;
-        // The first try may wait for bridges to learn the new way.
+        // The first attempt may be delayed while the bridges learn the new path.
         let tries = (0..3).map(|_| round_trip(&slot.address)).collect::<Result<Vec<Duration>>>()?;
         let took = tries.into_iter().min().unwrap_or_default();
         let what = format!("{}: {} ms each way; connecting took {took:?}", SITES[site], self.delay_ms);
@@ -47,7 +47,7 @@ impl Fault for WanDelay {
     }
 }
 
-/// Has all that goes in and out of a site take so long; the process that carries it.
+/// Delays all traffic in and out of a site. Returns the relay process.
 pub(crate) fn delay(rig: &Rig, site: usize, delay_ms: u64) -> Result<Process> {
     let [far, near] = part(site)?;
     let program = std::env::current_exe()?.display().to_string();
@@ -64,10 +64,10 @@ pub(crate) fn delay(rig: &Rig, site: usize, delay_ms: u64) -> Result<Process> {
     Ok(carrier)
 }
 
-/// How long it takes to be answered, if only by a refusal.
+/// Measures the time until a connection is accepted or refused.
 fn round_trip(address: &str) -> Result<Duration> {
     let before = Instant::now();
-    // Nobody need listen: the refusal comes as far.
+    // No listener is needed, since a refusal takes the same round trip.
     let _ = TcpStream::connect_timeout(&format!("{address}:7401").parse()?, Duration::from_secs(3));
     Ok(before.elapsed())
 }

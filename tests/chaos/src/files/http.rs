@@ -1,4 +1,4 @@
-//! One request over one connection to a router, which may break on the way.
+//! Sends one HTTP request to a router over its own connection, which can be broken on purpose.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,17 +10,15 @@ use tokio::time::timeout;
 
 use crate::rig::router_http;
 
-/// How long a router may take to answer.
 const ANSWER: Duration = Duration::from_secs(10);
 
-/// What is asked.
 #[derive(Default)]
 pub(super) struct Ask<'a> {
     pub(super) method: &'a str,
     pub(super) path: &'a str,
     pub(super) headers: &'a [(&'a str, String)],
     pub(super) body: &'a [u8],
-    /// The line breaks after so many bytes of the body.
+    /// Breaks the connection after this many bytes of the body.
     pub(super) breaks_after: Option<usize>,
 }
 
@@ -31,9 +29,9 @@ pub(super) struct Answer {
     pub(super) body: Vec<u8>,
 }
 
-/// Asks a router as the person with a token. An error says nothing of what was done.
+/// Sends a request to a router with a user's token. After an error, the outcome is unknown.
 pub(super) async fn ask(router: usize, token: &str, what: Ask<'_>) -> Result<Answer> {
-    timeout(ANSWER, ask_patiently(router, token, what)).await.context("no answer in time")?
+    timeout(ANSWER, ask_patiently(router, token, what)).await.context("no response in time")?
 }
 
 async fn ask_patiently(router: usize, token: &str, what: Ask<'_>) -> Result<Answer> {
@@ -48,23 +46,23 @@ async fn ask_patiently(router: usize, token: &str, what: Ask<'_>) -> Result<Answ
     headers.iter().for_each(|(name, value)| head += &format!("{name}: {value}\r\n"));
     stream.write_all(format!("{head}\r\n").as_bytes()).await?;
     stream.write_all(&body[..breaks_after.unwrap_or(body.len())]).await?;
-    ensure!(breaks_after.is_none(), "the line broke");
+    ensure!(breaks_after.is_none(), "the connection was broken on purpose");
     let mut answer = vec![];
     stream.read_to_end(&mut answer).await?;
     read(&answer, method == "HEAD")
 }
 
-/// An answer that ends with its connection, if all of it is there.
+/// Parses a response that ended with its connection. Fails if the response is incomplete.
 fn read(answer: &[u8], is_head: bool) -> Result<Answer> {
-    let end = answer.windows(4).position(|four| four == b"\r\n\r\n").context("the answer has no head")?;
+    let end = answer.windows(4).position(|four| four == b"\r\n\r\n").context("the response has no headers")?;
     let head = std::str::from_utf8(&answer[..end])?;
     let mut lines = head.lines();
-    let code = lines.next().and_then(|line| line.split(' ').nth(1)).context("the answer has no code")?.parse()?;
+    let code = lines.next().and_then(|line| line.split(' ').nth(1)).context("the response has no status code")?.parse()?;
     let header = |line: &str| line.split_once(':').map(|(name, value)| (name.to_lowercase(), value.trim().to_owned()));
     let headers: BTreeMap<String, String> = lines.filter_map(header).collect();
     let body = answer[end + 4..].to_vec();
     if let Some(length) = headers.get("content-length").filter(|_| !is_head) {
-        ensure!(body.len() == length.parse::<usize>()?, "the answer is cut short");
+        ensure!(body.len() == length.parse::<usize>()?, "the response is truncated");
     }
     Ok(Answer { code, headers, body })
 }
@@ -74,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_whole_answers_alone() {
+    fn truncated_response_is_rejected() {
         let whole = b"HTTP/1.1 200 OK\r\nContent-Length: 3\r\nUpload-Offset: 7\r\n\r\nabc";
         let answer = read(whole, false).unwrap();
         assert_eq!((answer.code, &*answer.body, &*answer.headers["upload-offset"]), (200, &b"abc"[..], "7"));

@@ -1,25 +1,26 @@
-//! Whether files were kept: an upload never goes back behind what was acked of it, and what was sent comes back whole, to members alone.
+//! Checks the guarantees for files: an upload never loses acked bytes, and only members can download a sent file,
+//! intact.
 
 use super::http::Answer;
 
-/// How far an upload is, as its client was told.
+/// The progress of an upload, as its client sees it.
 #[derive(Debug, Default)]
 pub(super) struct Progress {
     /// Bytes that were acked.
     pub(super) acked: u64,
-    /// Bytes that went out, perhaps to nobody.
+    /// Bytes that were sent, but may not have arrived.
     pub(super) sent: u64,
 }
 
 impl Progress {
-    /// It is told to go on from here.
+    /// Records the offset from which the server tells the client to resume.
     ///
     /// # Errors
-    /// What is wrong with that.
+    /// Fails if the offset is below the acked bytes or above the sent bytes.
     pub(super) fn told(&mut self, offset: u64) -> Result<(), String> {
         let Self { acked, sent } = *self;
         if offset < acked {
-            return Err(format!("an upload that was acked to {acked} has to go on from {offset}"));
+            return Err(format!("an upload that was acked to {acked} has to resume from {offset}"));
         }
         if offset > sent {
             return Err(format!("an upload is said to be at {offset}, and {sent} bytes were sent"));
@@ -29,10 +30,10 @@ impl Progress {
     }
 }
 
-/// What a member gets who opens a file: whether it is open yet.
+/// Checks a member's download, and returns whether the file is available yet.
 ///
 /// # Errors
-/// It is not what was sent.
+/// Fails if the content differs from the file that was sent.
 pub(super) fn judge_member(content: &[u8], answer: &Answer) -> Result<bool, String> {
     let Answer { code, body, .. } = answer;
     match code {
@@ -42,10 +43,10 @@ pub(super) fn judge_member(content: &[u8], answer: &Answer) -> Result<bool, Stri
     }
 }
 
-/// What a stranger gets: whether it is a clear no.
+/// Checks a non-member's download, and returns whether it was definitely refused.
 ///
 /// # Errors
-/// It is something.
+/// Fails if the request succeeded.
 pub(super) fn judge_stranger(answer: &Answer) -> Result<bool, String> {
     match answer.code {
         200..400 => Err(format!("a stranger got {} and {} bytes", answer.code, answer.body.len())),
@@ -62,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn an_upload_that_begins_again_is_found() {
+    fn upload_offset_outside_acked_and_sent_range_is_detected() {
         let mut progress = Progress { acked: 0, sent: 9 };
         assert_eq!((progress.told(5), progress.told(5), progress.told(9)), (Ok(()), Ok(()), Ok(())));
         assert!(progress.told(8).unwrap_err().contains("acked to 9"));
@@ -70,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn what_comes_back_changed_or_cut_and_what_strangers_get_is_found() {
+    fn altered_download_and_non_member_access_are_detected() {
         assert_eq!(judge_member(b"film", &answer(200, "film")), Ok(true));
         assert_eq!(judge_member(b"film", &answer(409, "it waits for its verdict")), Ok(false));
         for wrong in ["fil", "flim", "film "] {

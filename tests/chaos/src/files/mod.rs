@@ -1,4 +1,4 @@
-//! Files under faults: uploads that break and go on elsewhere, messages that take them, and who opens them afterwards.
+//! The file workload: uploads that break and resume at another router, messages with these files, and downloads.
 
 mod http;
 mod judge;
@@ -27,61 +27,61 @@ use http::{Answer, Ask, ask};
 use judge::{judge_member, judge_stranger};
 use upload::upload;
 
-/// Who is in the rooms beside the sender.
+/// The other member of the sender's rooms.
 const MEMBER: &str = "reader";
-/// Private rooms that files go to, on several shards.
+/// The number of private rooms that receive files, spread over several shards.
 const ROOMS: usize = 4;
-/// Bytes of a file.
+/// The range of file sizes.
 const BYTES: std::ops::Range<usize> = 10_000..60_000;
-/// Whether an answer is the last word, or what is wrong with it.
+/// Returns whether a response is final, or describes the violation in it.
 type Judge<'a> = dyn Fn(&Answer) -> Result<bool, String> + Sync + 'a;
 
-/// Between two files.
+/// The pause between two files.
 const PAUSE: Duration = Duration::from_millis(2_500);
-/// How long what is under way may take to end: longer than anybody insists.
+/// The time allowed for work in progress to finish. It is longer than all retry timeouts.
 const ENDS: Duration = Duration::from_secs(150);
-/// How long one insists on a message.
+/// How long a message is retried.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Codes of gRPC that leave the outcome open, or ask for patience.
+/// The gRPC codes that leave the outcome unknown, or ask for a retry.
 const AGAIN: [u64; 7] = [1, 2, 4, 8, 10, 13, 14];
-/// How long a file may take to be opened, once all is healed.
+/// The time allowed for a file to become available, once all faults are repaired.
 const OPENS: Duration = Duration::from_secs(60);
-/// Between two looks whether it is.
+/// The pause between two attempts.
 const GLANCE: Duration = Duration::from_millis(200);
-/// Files that are opened at a time.
+/// The number of concurrent downloads.
 const AT_ONCE: usize = 4;
-/// Of what is wrong so much is told.
+/// The maximum number of violations that are reported individually.
 const TOLD: usize = 10;
 
-/// People who send and open files.
+/// The users who send and download files.
 pub(crate) struct Files {
     people: Arc<People>,
-    /// Nothing more is sent.
+    /// Tells the sender to stop.
     enough: Arc<AtomicBool>,
     sent: Arc<Mutex<Sent>>,
     sender: JoinHandle<Result<()>>,
 }
 
-/// Their tokens.
+/// The users' tokens.
 struct People {
     sender: String,
     member: String,
     stranger: String,
 }
 
-/// What was sent so far.
+/// The files sent and the violations found so far.
 #[derive(Default)]
 struct Sent {
     files: Vec<File>,
     wrong: Vec<String>,
 }
 
-/// The one file of an acked message.
+/// The single file of an acked message.
 #[derive(Debug, Clone)]
 pub(crate) struct File {
-    /// Its content is drawn from it.
+    /// The seed of its content.
     number: u64,
-    /// The id of who sent it.
+    /// The sender's user id.
     pub(crate) sender: String,
     room: String,
     seq: u64,
@@ -93,7 +93,7 @@ impl File {
     }
 }
 
-/// What a file holds.
+/// Generates the content of a file.
 fn content(number: u64) -> Vec<u8> {
     let mut dice = StdRng::seed_from_u64(number);
     let mut content = vec![0; dice.random_range(BYTES)];
@@ -106,7 +106,7 @@ fn lock(sent: &Mutex<Sent>) -> MutexGuard<'_, Sent> {
 }
 
 impl Files {
-    /// Makes rooms, and begins to send.
+    /// Creates the rooms and starts sending.
     pub(crate) fn start(rig: &Rig) -> Result<Self> {
         let token = |name: &str| rig.issuer.token(name, &[]);
         let people = People { sender: token("filer")?, member: token(MEMBER)?, stranger: token("stranger")? };
@@ -129,14 +129,14 @@ impl Files {
         Ok(Self { people, enough, sent, sender })
     }
 
-    /// Sends no more, and waits for the outcome of what was sent.
+    /// Stops sending, and waits for the outcome of the last message.
     pub(crate) fn finish_sending(&mut self, rig: &Rig) -> Result<()> {
         self.enough.store(true, Ordering::SeqCst);
         let sender = &mut self.sender;
-        rig.block_on(async { tokio::time::timeout(ENDS, sender).await.context("who sends files does not end")?? })
+        rig.block_on(async { tokio::time::timeout(ENDS, sender).await.context("the file sender does not finish")?? })
     }
 
-    /// Has all files opened by members at every router, and by a stranger, and says what was wrong.
+    /// Downloads all files at every router, as members and as a non-member, and reports the violations.
     pub(crate) fn open_all(self, rig: &Rig) -> Result<()> {
         let files = lock(&self.sent).files.clone();
         let opening = stream::iter(files.iter().map(|file| open(&self.people, file))).buffer_unordered(AT_ONCE);
@@ -154,7 +154,7 @@ impl Files {
     }
 }
 
-/// Uploads and sends one after the other, as the person with this id.
+/// Uploads and sends one file at a time, as the user with the id `person`.
 async fn send(
     people: Arc<People>,
     person: String,
@@ -182,7 +182,7 @@ async fn send(
             ledger.sent(&file);
             lock(&sent).files.push(file);
         }
-        // Meanwhile somebody opens an earlier one.
+        // Also download an earlier file.
         let earlier = lock(&sent).files.iter().rev().nth(dice.random_range(0..8)).cloned();
         if let Some(file) = earlier {
             let wrong = glance(&people, &file, dice.random_range(0..ROUTERS)).await;
@@ -192,7 +192,7 @@ async fn send(
     diary.finish()
 }
 
-/// Sends a message with a file, as the same request at one router after the other until its outcome is known.
+/// Sends a message with a file. Retries the same request at each router in turn until its outcome is known.
 async fn send_one(token: &str, id: RequestId, room: &str, text: &str, file: &str, first: usize) -> Outcome {
     let body = json!({"requestId": id.to_string(), "room": room, "text": text, "files": [file]}).to_string();
     let headers = [("content-type", "application/json".to_owned())];
@@ -212,7 +212,7 @@ async fn send_one(token: &str, id: RequestId, room: &str, text: &str, file: &str
     Outcome::Unknown
 }
 
-/// What an answer says became of a message; `None`: it is to be sent again.
+/// Parses the outcome of a message from a response. Returns `None` if the message must be sent again.
 fn read_outcome(answer: &Answer) -> Option<Outcome> {
     let said: Value = serde_json::from_slice(&answer.body).ok()?;
     if answer.code == 200 {
@@ -223,7 +223,8 @@ fn read_outcome(answer: &Answer) -> Option<Outcome> {
     refused.then(|| Outcome::Refused(reason.to_owned()))
 }
 
-/// Looks once whether a member gets the file and a stranger does not; what is wrong. Faults may keep both from an answer.
+/// Checks once that a member gets the file and a non-member does not, and returns any violation. A missing response is
+/// none, since faults may cause it.
 async fn glance(people: &People, file: &File, router: usize) -> Option<String> {
     let path = file.path();
     let get = || Ask { method: "GET", path: &path, ..Ask::default() };
@@ -234,7 +235,7 @@ async fn glance(people: &People, file: &File, router: usize) -> Option<String> {
     Some(format!("{path}: {why}"))
 }
 
-/// Opens a file as all may who can, at each router, and as a stranger; what is wrong.
+/// Downloads a file at each router as both members and as a non-member, and returns any violation.
 async fn open(people: &People, file: &File) -> Result<Option<String>> {
     let (content, until) = (content(file.number), Instant::now() + OPENS);
     for router in 0..ROUTERS {
@@ -252,13 +253,13 @@ async fn open(people: &People, file: &File) -> Result<Option<String>> {
     Ok(None)
 }
 
-/// A member gets a file from a router, whole and within so long.
+/// Checks that a member can download the intact file from a router in time.
 pub(crate) async fn comes_back(rig: &Rig, router: usize, file: &File, within: Duration) -> Result<()> {
     let (token, content) = (rig.issuer.token(MEMBER, &[])?, content(file.number));
     insist(router, &token, file, &|answer| judge_member(&content, answer), Instant::now() + within).await
 }
 
-/// Asks for a file until the answer is the last word.
+/// Requests a file until the response is final.
 async fn insist(router: usize, token: &str, file: &File, judge: &Judge<'_>, until: Instant) -> Result<()> {
     let path = file.path();
     loop {
@@ -268,7 +269,7 @@ async fn insist(router: usize, token: &str, file: &File, judge: &Judge<'_>, unti
             Err(why) => bail!("{path}: {why}"),
             Ok(false) if Instant::now() > until => {
                 let last = answer.map(|answer| (answer.code, String::from_utf8_lossy(&answer.body).into_owned()));
-                bail!("{path} was not answered as it should in time: {last:?}");
+                bail!("{path} did not get the expected response in time: {last:?}");
             }
             Ok(false) => sleep(GLANCE).await,
         }
@@ -280,7 +281,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_clear_answer_ends_a_send() {
+    fn only_a_definite_response_ends_retries() {
         let read = |code, body: &str| read_outcome(&Answer { code, headers: Default::default(), body: body.into() });
         let refused = |code: u64| format!(r#"{{"code": {code}, "details": [{{"reason": "FILE_SENT"}}]}}"#);
         assert_eq!(read(200, r#"{"commit": {"seq": "7"}}"#), Some(Outcome::Acked(7)));

@@ -1,4 +1,4 @@
-//! Uploads by tus that break and go on at another router.
+//! Resumable (tus) uploads that break and continue at another router.
 
 use std::time::Duration;
 
@@ -11,16 +11,16 @@ use super::http::{Answer, Ask, ask};
 use super::judge::Progress;
 use crate::rig::ROUTERS;
 
-/// Bytes that are sent at a time.
+/// The number of bytes sent per request.
 const PIECE: usize = 16 << 10;
-/// One of so many lines breaks half-way.
+/// One in this many connections breaks halfway.
 const BREAKS: u32 = 4;
-/// Between two tries.
+/// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(200);
-/// How long an upload may take, faults included.
+/// The time allowed for an upload, including delays from faults.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Uploads a file: its name for the message that takes it; `None` if it did not get through in time. What is wrong goes into `wrong`.
+/// Uploads a file, and returns its name for use in a message, or `None` on timeout. Adds violations to `violations`.
 pub(super) async fn upload(
     token: &str,
     content: &[u8],
@@ -31,7 +31,7 @@ pub(super) async fn upload(
     let length = [("upload-length", content.len().to_string())];
     let begin = || Ask { method: "POST", path: "/v1/files", headers: &length, ..Ask::default() };
     let Some(begun) = insist(token, begin, 201, dice, until).await? else { return Ok(None) };
-    let path = begun.headers.get("location").context("an upload has no place")?;
+    let path = begun.headers.get("location").context("the upload has no location")?;
     let mut progress = Progress::default();
     while progress.acked < content.len() as u64 {
         let from = usize::try_from(progress.acked)?;
@@ -44,7 +44,7 @@ pub(super) async fn upload(
         let mut answer =
             ask(dice.random_range(0..ROUTERS), token, go_on).await.ok().filter(|answer| answer.code == 204);
         if answer.is_none() {
-            // What of it was stored only the store knows, whoever is asked.
+            // Only the file store knows how much was stored, and any router can query it.
             let how_far = || Ask { method: "HEAD", path, ..Ask::default() };
             answer = insist(token, how_far, 200, dice, until).await?;
         }
@@ -58,10 +58,10 @@ pub(super) async fn upload(
 }
 
 fn offset(answer: &Answer) -> Result<u64> {
-    Ok(answer.headers.get("upload-offset").context("an answer has no offset")?.parse()?)
+    Ok(answer.headers.get("upload-offset").context("the response has no offset")?.parse()?)
 }
 
-/// Asks one router after the other until there is this answer. Another one that is no fault of the servers' is an error.
+/// Tries each router in turn until the response has the status `code`. Fails on any other client error (4xx).
 async fn insist<'a>(
     token: &str,
     what: impl Fn() -> Ask<'a>,

@@ -1,4 +1,4 @@
-//! Control groups, version 1: one of each kind for a node.
+//! Control groups (version 1). Each node has one group per controller.
 
 use std::fs;
 use std::path::PathBuf;
@@ -7,13 +7,13 @@ use anyhow::{Context, Result, ensure};
 
 use super::PREFIX;
 
-/// The kinds that are used.
+/// The controllers in use.
 pub(crate) const KINDS: [&str; 4] = ["blkio", "cpu", "freezer", "memory"];
 
-/// In which the kernel counts how long a group may run, in microseconds: its own default.
+/// The CPU quota period in microseconds, equal to the kernel's default.
 const PERIOD_US: u64 = 100_000;
 
-/// Where all of a kind's groups of ours are.
+/// Returns the parent directory of the harness's groups for a controller.
 pub(crate) fn root(kind: &str) -> PathBuf {
     PathBuf::from(format!("/sys/fs/cgroup/{kind}/{PREFIX}"))
 }
@@ -25,7 +25,7 @@ pub(crate) struct Cgroup {
 }
 
 impl Cgroup {
-    /// Makes them.
+    /// Creates the groups.
     pub(crate) fn make(name: &str) -> Result<Self> {
         for kind in KINDS {
             let path = root(kind).join(name);
@@ -34,12 +34,12 @@ impl Cgroup {
         Ok(Self { name: name.to_owned() })
     }
 
-    /// The files that take the ids of processes.
+    /// Returns the `cgroup.procs` files, to which a process writes its id to join the groups.
     pub(crate) fn entries(&self) -> Vec<PathBuf> {
         KINDS.iter().map(|kind| root(kind).join(&self.name).join("cgroup.procs")).collect()
     }
 
-    /// Lets a device take so many writes a second; 0 for as many as it can.
+    /// Limits a device's writes per second. Zero removes the limit.
     pub(crate) fn limit_writes(&self, device: &str, per_second: u64) -> Result<()> {
         let wanted = format!("{device} {per_second}");
         self.write("blkio", "blkio.throttle.write_iops_device", &wanted)?;
@@ -53,44 +53,45 @@ impl Cgroup {
         Ok(self.read("memory", "memory.usage_in_bytes")?.trim().parse()?)
     }
 
-    /// Bounds memory in bytes; `None` lifts the bound. The kernel refuses a bound that reclaiming does not reach.
+    /// Limits memory, in bytes. `None` removes the limit. The kernel refuses a limit that it cannot reach by
+    /// reclaiming.
     pub(crate) fn limit_memory(&self, bytes: Option<u64>) -> Result<()> {
         let limit = bytes.map_or_else(|| "-1".to_owned(), |bytes| bytes.to_string());
         self.write("memory", "memory.limit_in_bytes", &limit)
     }
 
-    /// How often there was no more memory below the bound, and some had to be reclaimed.
+    /// Returns how often the memory limit was hit.
     pub(crate) fn memory_refused(&self) -> Result<u64> {
         Ok(self.read("memory", "memory.failcnt")?.trim().parse()?)
     }
 
-    /// Lets the group run for so many percent of one core; `None` for as long as it can.
+    /// Limits the group to a percentage of one core. `None` removes the limit.
     pub(crate) fn limit_cpu(&self, percent: Option<u64>) -> Result<()> {
         self.write("cpu", "cpu.cfs_period_us", &PERIOD_US.to_string())?;
         let quota = percent.map_or_else(|| "-1".to_owned(), |percent| (PERIOD_US * percent / 100).to_string());
         self.write("cpu", "cpu.cfs_quota_us", &quota)
     }
 
-    /// In how many periods the group had to wait for the next one.
+    /// Returns the number of periods in which the group was throttled.
     pub(crate) fn cpu_throttled(&self) -> Result<u64> {
         let stat = self.read("cpu", "cpu.stat")?;
         let count = stat.lines().find_map(|line| line.strip_prefix("nr_throttled "));
         Ok(count.with_context(|| format!("no count in {stat:?}"))?.trim().parse()?)
     }
 
-    /// Has all of the group's processes stand still, soon.
+    /// Starts freezing the group's processes.
     pub(crate) fn freeze(&self) -> Result<()> {
         self.write("freezer", "freezer.state", "FROZEN")
     }
 
-    /// Whether this process is in the group, and all of the group stands still: an empty one does, too.
+    /// Whether the group contains `pid` and is frozen. An empty group can be frozen too, hence the first check.
     pub(crate) fn is_frozen(&self, pid: u32) -> Result<bool> {
         let pids = self.read("freezer", "cgroup.procs")?;
         let is_in = pids.lines().any(|line| line.parse() == Ok(pid));
         Ok(is_in && self.read("freezer", "freezer.state")?.trim() == "FROZEN")
     }
 
-    /// Has them go on.
+    /// Resumes the group's processes.
     pub(crate) fn thaw(&self) -> Result<()> {
         self.write("freezer", "freezer.state", "THAWED")
     }

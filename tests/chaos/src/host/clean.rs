@@ -1,4 +1,4 @@
-//! Removing what a run has left on the machine, this one or one that was killed: all of it is known by its prefix.
+//! Removes everything that this run, or a killed run, left on the machine. A name prefix identifies these resources.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,11 +10,11 @@ use super::cgroup::{KINDS, root};
 use super::shell::{attempt, sh};
 use super::{PREFIX, network};
 
-/// How long killed processes may take to be gone.
+/// The time allowed for killed processes to exit.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Kills processes, unmounts and removes volumes, namespaces, links and control groups. `directory` is where volumes are.
-/// Says nothing of what is not there.
+/// Kills processes, and removes the volumes in `directory`, namespaces, links and control groups. Ignores missing
+/// resources.
 pub(crate) fn clean(directory: &Path) {
     thaw_all();
     kill_all();
@@ -25,7 +25,7 @@ pub(crate) fn clean(directory: &Path) {
     attempt(&format!("ip link del {}", network::HOST_LINK));
     for kind in KINDS {
         for group in groups(kind) {
-            // Files in it are the kernel's; only directories can be removed.
+            // The files in a group belong to the kernel. Only the directories can be removed.
             let _ = fs::remove_dir(group);
         }
         let _ = fs::remove_dir(root(kind));
@@ -37,20 +37,20 @@ pub(crate) fn clean(directory: &Path) {
     }
 }
 
-/// What stands still in a frozen group cannot end either.
+/// Thaws all groups, because a frozen process cannot exit.
 fn thaw_all() {
     for group in groups("freezer") {
-        // It may be no group, or just be gone.
+        // The path may not be a group, or may just have been removed.
         let _ = fs::write(group.join("freezer.state"), "THAWED");
     }
 }
 
-/// Whatever is where a kind's groups of ours are.
+/// Lists the entries in the harness's directory for a controller.
 fn groups(kind: &str) -> impl Iterator<Item = PathBuf> {
     fs::read_dir(root(kind)).into_iter().flatten().flatten().map(|group| group.path())
 }
 
-/// Processes in our control groups and namespaces, and no others.
+/// Kills only the processes in the harness's control groups and namespaces.
 fn kill_all() {
     let until = Instant::now() + PATIENCE;
     loop {
@@ -59,7 +59,7 @@ fn kill_all() {
             return;
         }
         for pid in pids {
-            // It may just have ended.
+            // The process may just have exited.
             let _ = kill_process(pid, Signal::KILL);
         }
         std::thread::sleep(Duration::from_millis(50));
@@ -89,7 +89,7 @@ fn unmount_all(directory: &Path) {
     let mounts = fs::read_to_string("/proc/mounts").unwrap_or_default();
     let points = mounts.lines().filter_map(|line| line.split_whitespace().nth(1));
     for point in points.filter(|point| Path::new(point).starts_with(directory)) {
-        // A loop device made by mount goes with the mount.
+        // Unmounting also removes the loop device that `mount` created.
         attempt(&format!("umount -l {point}"));
     }
 }

@@ -1,4 +1,4 @@
-//! The means by which this machine is bent: namespaces, filesystems, control groups, processes.
+//! The host mechanisms used to inject faults: namespaces, filesystems, control groups and processes.
 
 pub(crate) mod cgroup;
 pub(crate) mod clean;
@@ -9,5 +9,5 @@ pub(crate) mod sys;
 pub(crate) mod volume;
 pub(crate) mod wan;
 
-/// What the name of everything begins with that a run leaves on the machine, so that the next run can clean up after it.
+/// The name prefix of everything that a run creates on the machine, so that the next run can clean up after it.
 pub(crate) const PREFIX: &str = "hchaos";

@@ -1,5 +1,6 @@
-//! The network: a namespace for each process, and one that is the switch. In the switch a bridge for each site, and one
-//! that joins the sites; whatever crosses a bridge passes an nftables filter, which drops what is cut.
+//! The test network. Each process has a namespace, and one more namespace is the switch. The switch has a bridge for
+//! each site, and a core bridge that joins them. All bridged traffic passes an nftables filter, which implements
+//! partitions.
 //!
 //! ```text
 //!  node ──veth── site bridge ──veth (or TAPs, when delayed)── core bridge ──veth── the harness and its clients
@@ -15,13 +16,13 @@ use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use super::PREFIX;
 use super::shell::{attempt, feed, sh};
 
-/// Sites, in the order of their numbers.
+/// The site names, indexed by site number.
 pub(crate) const SITES: [&str; 3] = ["boston", "denver", "bangalore"];
 
 /// The harness's own link.
 pub(crate) const HOST_LINK: &str = "hchaos-host";
 
-/// Of the block that is reserved for measuring networks, so that nothing real has such addresses.
+/// Part of the range reserved for network benchmarks, so that no real host has these addresses.
 const NETWORK: &str = "198.18.77";
 const HOST: &str = "254";
 
@@ -39,12 +40,12 @@ table bridge chaos {
 }
 ";
 
-/// What the filter does to some of the traffic.
+/// The effect of a filter on matching packets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Filter {
-    /// Drops all of it.
+    /// Drops all packets.
     Cut,
-    /// Drops a fifth.
+    /// Drops a fifth of the packets.
     Lossy,
 }
 
@@ -67,12 +68,12 @@ pub(crate) fn namespace(name: &str) -> String {
     format!("{PREFIX}-{name}")
 }
 
-/// The address of the host with this last number.
+/// Returns the address with this last octet.
 pub(crate) fn address(last: usize) -> String {
     format!("{NETWORK}.{last}")
 }
 
-/// Makes the switch and the harness's own link.
+/// Creates the switch and the harness's own link.
 pub(crate) fn make() -> Result<()> {
     let switch = switch();
     sh(&format!("ip netns add {switch}"))?;
@@ -96,7 +97,7 @@ fn bridge(name: &str) -> Result<()> {
     sh(&format!("ip -n {switch} link set {name} up")).map(drop)
 }
 
-/// Makes the namespace of a process, at a site.
+/// Creates the namespace of a process, and connects it to a site.
 pub(crate) fn attach(name: &str, site: usize, address: &str) -> Result<()> {
     let (switch, own) = (switch(), namespace(name));
     sh(&format!("ip netns add {own}"))?;
@@ -107,11 +108,11 @@ pub(crate) fn attach(name: &str, site: usize, address: &str) -> Result<()> {
     sh(&format!("ip -n {own} link set eth0 up")).map(drop)
 }
 
-/// Does something from inside a namespace: what it connects there, nothing on the way can break or hold up.
+/// Runs a closure inside a namespace, so that network faults do not affect its connections.
 pub(crate) fn inside<T: Send>(namespace: &str, what: impl FnOnce() -> Result<T> + Send) -> Result<T> {
     let namespace = File::open(format!("/run/netns/{namespace}"))?;
     thread::scope(|scope| {
-        // In a thread of its own, which stays there.
+        // Use a separate thread, because a thread stays in the namespace.
         let there = scope.spawn(|| {
             move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network))?;
             what()
@@ -120,28 +121,28 @@ pub(crate) fn inside<T: Send>(namespace: &str, what: impl FnOnce() -> Result<T> 
     })
 }
 
-/// Filters what goes from the first to the second address of each pair, for so many seconds at most.
+/// Filters packets from the first to the second address of each pair, for at most `seconds`.
 pub(crate) fn filter(filter: Filter, pairs: &[(String, String)], seconds: u64) -> Result<()> {
     let elements: Vec<String> = pairs.iter().map(|(from, to)| format!("{from} . {to} timeout {seconds}s")).collect();
     nft(&format!("add element bridge chaos {} {{ {} }}", filter.set(), elements.join(", "))).map(drop)
 }
 
-/// Takes pairs off a filter before their time.
+/// Removes pairs from a filter before their timeout.
 pub(crate) fn unfilter(filter: Filter, pairs: &[(String, String)]) {
     for (from, to) in pairs {
-        // Its time may be over.
+        // The element may already have timed out.
         let _ = nft(&format!("delete element bridge chaos {} {{ {from} . {to} }}", filter.set()));
     }
 }
 
-/// How many packets a filter has dropped.
+/// Returns the number of packets that a filter has dropped.
 pub(crate) fn dropped(filter: Filter) -> Result<u64> {
     let said = nft(&format!("list counter bridge chaos {}", filter.set()))?;
     let mut words = said.split_whitespace().skip_while(|word| *word != "packets");
     words.nth(1).and_then(|number| number.parse().ok()).with_context(|| format!("no count in {said:?}"))
 }
 
-/// Whatever was filtered, delayed or thinned is so no more.
+/// Removes all filters, delays and bandwidth limits.
 pub(crate) fn heal() -> Result<()> {
     nft("flush set bridge chaos cut")?;
     nft("flush set bridge chaos lossy")?;
@@ -156,7 +157,7 @@ fn nft(command: &str) -> Result<String> {
     feed(&format!("ip netns exec {} nft -f -", switch()), &format!("{command}\n"))
 }
 
-/// Bounds what goes in and out of a site.
+/// Limits the bandwidth in and out of a site.
 pub(crate) fn thin(site: usize, kilobits: u64) -> Result<()> {
     let switch = switch();
     for end in ["up", "down"] {
@@ -166,24 +167,24 @@ pub(crate) fn thin(site: usize, kilobits: u64) -> Result<()> {
     Ok(())
 }
 
-/// How many packets had to wait at that bound.
+/// Returns the number of packets that the bandwidth limit has delayed.
 pub(crate) fn held_up(site: usize) -> Result<u64> {
     let said = sh(&format!("ip netns exec {} tc -s qdisc show dev up{site} root", switch()))?;
     let mut words = said.split_whitespace().skip_while(|word| *word != "overlimits");
     words.nth(1).and_then(|number| number.parse().ok()).with_context(|| format!("no count in {said:?}"))
 }
 
-/// Lifts that bound.
+/// Removes the bandwidth limit.
 pub(crate) fn thicken(site: usize) {
     for end in ["up", "down"] {
         attempt(&format!("ip netns exec {} tc qdisc del dev {end}{site} root", switch()));
     }
 }
 
-/// Puts a pair of TAP interfaces in the place of a site's link; their names.
+/// Replaces a site's link with a pair of TAP interfaces, and returns their names.
 pub(crate) fn part(site: usize) -> Result<[String; 2]> {
     let switch = switch();
-    // First down, so that there never are two ways: frames would go round for ever.
+    // Take the link down first, because frames would loop forever over two paths.
     sh(&format!("ip -n {switch} link set up{site} down"))?;
     let names = [format!("far{site}"), format!("near{site}")];
     for (name, bridge) in names.iter().zip(["core".to_owned(), format!("site{site}")]) {
@@ -193,7 +194,7 @@ pub(crate) fn part(site: usize) -> Result<[String; 2]> {
     Ok(names)
 }
 
-/// Takes them away again.
+/// Removes the TAP interfaces, and restores the site's link.
 pub(crate) fn join(site: usize) -> Result<()> {
     let switch = switch();
     for name in [format!("far{site}"), format!("near{site}")] {

@@ -1,4 +1,4 @@
-//! A process in a network namespace, that ends when this one does.
+//! A child process in a network namespace, which exits when the harness does.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -11,20 +11,19 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use rustix::process::{Pid, Signal, kill_process};
 
-/// A server that can be started again and again.
+/// A restartable server process.
 #[derive(Debug)]
 pub(crate) struct Process {
-    /// Its namespace.
     pub(crate) namespace: String,
-    /// Program and arguments. It must end when its standard input does.
+    /// The program and its arguments. The program must exit when its standard input closes.
     pub(crate) command: Vec<String>,
-    /// What is set in its environment, and nowhere before it.
+    /// Variables that are set only for the program, not for the wrappers that start it.
     pub(crate) environment: Mutex<BTreeMap<&'static str, String>>,
-    /// Files that take its id before it runs.
+    /// The `cgroup.procs` files to which the process writes its id before it runs.
     pub(crate) cgroups: Vec<PathBuf>,
-    /// Where it says what it has to say.
+    /// The file that receives its output.
     pub(crate) log: PathBuf,
-    /// While it runs.
+    /// Set while the process runs.
     pub(crate) child: Mutex<Option<Child>>,
 }
 
@@ -33,12 +32,12 @@ impl Process {
         self.child.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Sets a variable of its environment, from its next start on.
+    /// Sets an environment variable, effective from the next start.
     pub(crate) fn set(&self, name: &'static str, value: String) {
         self.environment.lock().unwrap_or_else(PoisonError::into_inner).insert(name, value);
     }
 
-    /// Starts it. Nothing happens if it runs.
+    /// Starts the process, unless it is already running.
     pub(crate) fn start(&self) -> Result<()> {
         let mut child = self.child();
         if child.is_some() {
@@ -48,23 +47,23 @@ impl Process {
         let log = File::options().create(true).append(true).open(&self.log)?;
         let mut command = Command::new("nsenter");
         command.arg(format!("--net=/run/netns/{}", self.namespace)).args(["sh", "-c"]);
-        // Each program replaces the one before, so that the id stays the same.
+        // Each program `exec`s the next, so that the process id stays the same.
         command.arg(format!("{joins}exec env \"$@\"")).arg("sh");
         let environment = self.environment.lock().unwrap_or_else(PoisonError::into_inner).clone();
         command.args(environment.iter().map(|(name, value)| format!("{name}={value}")));
         command.args(&self.command).stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log);
-        // Ctrl-C is for the harness alone, which then ends all in order.
+        // Only the harness receives Ctrl-C, and then shuts everything down in order.
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         *child = Some(command.spawn().context("starting a process in its namespace")?);
         Ok(())
     }
 
-    /// Its id, if it runs.
+    /// Returns the process id, if the process is running.
     pub(crate) fn pid(&self) -> Option<u32> {
         self.child().as_ref().map(Child::id)
     }
 
-    /// Why it has ended, told once.
+    /// Returns the exit status once, after the process has exited.
     pub(crate) fn ended(&self) -> Option<ExitStatus> {
         let mut child = self.child();
         let status = child.as_mut()?.try_wait().ok()??;
@@ -72,13 +71,12 @@ impl Process {
         Some(status)
     }
 
-    /// Sends it a signal.
     pub(crate) fn signal(&self, signal: Signal) -> Result<()> {
         let pid = self.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?)).context("the process does not run")?;
         Ok(kill_process(pid, signal)?)
     }
 
-    /// Kills it, and waits until it is gone. Nothing happens if it does not run.
+    /// Kills the process if it is running, and waits for it to exit.
     pub(crate) fn kill(&self) -> Result<()> {
         if let Some(mut child) = self.child().take() {
             child.kill()?;
@@ -87,7 +85,7 @@ impl Process {
         Ok(())
     }
 
-    /// Asks it to end, and waits so long.
+    /// Sends SIGTERM, and waits for the process to exit. On timeout, kills it and fails.
     pub(crate) fn stop(&self, within: Duration) -> Result<()> {
         if self.pid().is_none() {
             return Ok(());
@@ -104,7 +102,7 @@ impl Process {
         Ok(())
     }
 
-    /// The last thing that it said.
+    /// Returns the last non-empty line of the log.
     pub(crate) fn last_words(&self) -> String {
         let tail = tail(&self.log, 2_000).unwrap_or_default();
         tail.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or_default().chars().take(300).collect()

@@ -1,4 +1,4 @@
-//! Other programs, for what they do better than system calls.
+//! Runs external programs, where they are simpler than system calls.
 
 use std::io::Write;
 use std::os::unix::process::CommandExt;
@@ -6,15 +6,15 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail};
 
-/// Runs a command line, whose words are parted by spaces; what it printed.
+/// Runs a command line, split at whitespace, and returns its output.
 ///
 /// # Errors
-/// When it cannot be started, or fails; with what it said.
+/// Fails if the command cannot be started or is unsuccessful. The error includes its output.
 pub(crate) fn sh(line: &str) -> Result<String> {
     feed(line, "")
 }
 
-/// The same, with an input.
+/// Like [`sh`], with standard input.
 pub(crate) fn feed(line: &str, input: &str) -> Result<String> {
     let (success, said) = run(line, input)?;
     if !success {
@@ -23,9 +23,8 @@ pub(crate) fn feed(line: &str, input: &str) -> Result<String> {
     Ok(said)
 }
 
-/// Runs a command line whose failure is no news, such as the removal of what may be gone.
+/// Runs a command line that is allowed to fail, such as the removal of something that may not exist.
 pub(crate) fn attempt(line: &str) {
-    // It says nothing that anybody needs.
     let _ = run(line, "");
 }
 
@@ -37,7 +36,7 @@ fn run(line: &str, input: &str) -> Result<(bool, String)> {
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
-        // Ctrl-C is for the harness alone: nothing must break off half-way.
+        // Only the harness receives Ctrl-C, so that no command is interrupted halfway.
         .process_group(0)
         .spawn()
         .with_context(|| format!("{program} cannot be run; scripts/deps.sh test installs it"))?;

@@ -1,4 +1,4 @@
-//! The two requests to the kernel that have no command.
+//! The two ioctls for which there is no command-line tool.
 
 use std::fs::File;
 use std::os::fd::AsFd;
@@ -10,11 +10,12 @@ use rustix::ioctl::{Setter, ioctl};
 const SHUTDOWN: u32 = 0x8004_587d;
 const NO_LOG_FLUSH: u32 = 2;
 
-/// TUNSETIFF, and its flags for whole frames without a header of the driver's own.
+/// TUNSETIFF, and its flags for Ethernet frames without the driver's own header.
 const TUN_SET_INTERFACE: u32 = 0x4004_54ca;
 const TAP_WITHOUT_HEADER: i16 = 0x0002 | 0x1000;
 
-/// Stops a mounted filesystem as a power cut would: nothing more reaches its device, and what was not synced is gone.
+/// Shuts down a mounted filesystem as a power failure would. Nothing more reaches its device, and unsynced data is
+/// lost.
 pub(crate) fn cut_power(root: &File) -> rustix::io::Result<()> {
     // SAFETY: the request reads a u32 behind the pointer, which is what is passed.
     #[expect(unsafe_code, reason = "a request to the kernel; nothing safe wraps it")]
@@ -23,7 +24,7 @@ pub(crate) fn cut_power(root: &File) -> rustix::io::Result<()> {
     }
 }
 
-/// What the kernel calls `struct ifreq`, as far as this request goes.
+/// The part of the kernel's `struct ifreq` that this request uses.
 #[repr(C)]
 struct Request {
     name: [u8; 16],
@@ -31,7 +32,7 @@ struct Request {
     rest: [u8; 22],
 }
 
-/// The program's end of a TAP interface that exists.
+/// Opens the userspace end of an existing TAP interface.
 pub(crate) fn open_tap(name: &str) -> Result<File> {
     let file = File::options().read(true).write(true).open("/dev/net/tun")?;
     let mut request = Request { name: [0; 16], flags: TAP_WITHOUT_HEADER, rest: [0; 22] };

@@ -1,4 +1,4 @@
-//! A filesystem of a node's own: ext4 in a file, so that its power can be cut without the machine's.
+//! A node's own ext4 filesystem in a file, so that a power failure can be simulated without affecting the host.
 
 use std::fs::File;
 use std::os::unix::fs::MetadataExt;
@@ -12,11 +12,11 @@ use anyhow::{Context, Result, ensure};
 use super::shell::sh;
 use super::sys;
 
-/// Sparse: only what is written takes space. Room for the log's gigabyte, the state, and the reserve below which a node
-/// takes nothing more.
+/// The size of the sparse image. It fits a gigabyte of log, the state, and the reserve below which a node refuses
+/// messages.
 const BYTES: u64 = 6 << 30;
 
-/// How long what holds a filesystem may take to let it go.
+/// The time allowed for all users of a filesystem to release it.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A filesystem in a file.
@@ -27,35 +27,35 @@ pub(crate) struct Volume {
 }
 
 impl Volume {
-    /// The one called `name`, below a directory.
+    /// Returns the paths of the volume `name` in `directory`.
     pub(crate) fn new(directory: &Path, name: &str) -> Self {
         Self { image: directory.join(format!("{name}.img")), mounted: directory.join(name) }
     }
 
-    /// Where it is mounted.
+    /// The mount point.
     pub(crate) fn path(&self) -> &Path {
         &self.mounted
     }
 
-    /// Makes it, empty, and mounts it.
+    /// Creates an empty filesystem and mounts it.
     pub(crate) fn make(&self) -> Result<()> {
         std::fs::create_dir_all(&self.mounted)?;
-        // Anew, so that what the old one held takes no space any more.
+        // Delete the old image to free its space.
         let _ = std::fs::remove_file(&self.image);
         File::create(&self.image)?.set_len(BYTES)?;
         sh(&format!("mkfs.ext4 -q -F -m 0 -E lazy_itable_init=1,lazy_journal_init=1 {}", self.image.display()))?;
         self.mount()
     }
 
-    /// Mounts it through a loop device that goes when it is unmounted. What is removed from it takes no space any more.
+    /// Mounts the image through a loop device that is removed on unmount. Deleting files frees space in the image.
     pub(crate) fn mount(&self) -> Result<()> {
         sh(&format!("mount -o loop,discard {} {}", self.image.display(), self.mounted.display())).map(drop)
     }
 
-    /// Unmounts it, and waits until its device is gone. What runs on it must be gone.
+    /// Unmounts the volume, and waits until its loop device is gone. All processes that use it must have exited.
     ///
-    /// Each `ip netns exec` has a copy of all mounts, and the kernel keeps a filesystem as long as one of them has it: whoever mounted it
-    /// again meanwhile would get the same one, without power still.
+    /// Each `ip netns exec` has a copy of all mounts, and the kernel keeps a filesystem while any copy exists. Mounting
+    /// it again in that time would return the same filesystem, still shut down.
     pub(crate) fn unmount(&self) -> Result<()> {
         let until = Instant::now() + PATIENCE;
         let patient = |done: &dyn Fn() -> Result<()>| loop {
@@ -73,7 +73,8 @@ impl Volume {
         })
     }
 
-    /// Opens its root. After a mount that failed the same path is a folder of the machine's own filesystem, which no fault may strike.
+    /// Opens the volume's root. Fails if it is not mounted, because the path is then on the host's filesystem, which no
+    /// fault may affect.
     fn open(&self) -> Result<File> {
         let root = File::open(&self.mounted)?;
         let outside = std::fs::metadata(self.mounted.join(".."))?;
@@ -81,7 +82,8 @@ impl Volume {
         Ok(root)
     }
 
-    /// Nothing more reaches the disk from now on; what was not synced is gone, which [`boot`](Self::boot) sees to.
+    /// Simulates a power failure: nothing more reaches the disk. [`boot`](Self::boot) checks that unsynced data was
+    /// lost.
     pub(crate) fn cut_power(&self) -> Result<()> {
         let root = self.open()?;
         let unsynced = self.unsynced();
@@ -95,36 +97,37 @@ impl Volume {
         self.mounted.join("unsynced")
     }
 
-    /// After a power cut, and once nothing runs on it: what a machine does when it boots.
+    /// Checks and remounts the volume after a power failure, as a booting machine would. No process may still use it.
     ///
     /// # Errors
-    /// It cannot be repaired, or what was not synced is still there: then no power was cut.
+    /// Fails if the filesystem cannot be repaired, or if unsynced data survived, which means that the fault had no
+    /// effect.
     pub(crate) fn boot(&self) -> Result<()> {
         self.unmount()?;
-        // What the kernel still had in hand of the superblock may reach the image after a check that found it well, half changed and
-        // with the checksum of before. No machine without power does that; the full check knows the copies.
+        // The kernel's cached superblock may reach the image after a successful check, half updated and with a stale
+        // checksum. A real power failure does not do that. The full check repairs it from the backup superblocks.
         if !self.check("-p")? || self.mount().is_err() {
             ensure!(self.check("-f -y")?, "e2fsck could not repair {}", self.image.display());
             self.mount()?;
         }
         let left = std::fs::read(self.unsynced()).unwrap_or_default();
         ensure!(left.is_empty(), "{} kept what was not synced", self.mounted.display());
-        // The name alone may have been committed with another's sync.
+        // Another file's sync may have committed the directory entry without the content.
         match std::fs::remove_file(self.unsynced()) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(error.into()),
             _ => Ok(()),
         }
     }
 
-    /// Has the filesystem checked; whether it is well, or is now.
+    /// Runs `e2fsck`, and returns whether the filesystem is clean or was repaired.
     fn check(&self, how: &str) -> Result<bool> {
-        // 1: errors were corrected, as they should be.
+        // Exit status 1 means that errors were corrected, which is expected.
         let script = format!("e2fsck {how} {} || test $? -le 1", self.image.display());
         let mut check = Command::new("sh");
         Ok(check.args(["-c", &script]).stdout(Stdio::null()).process_group(0).status()?.success())
     }
 
-    /// `major:minor` of the device below it.
+    /// Returns `major:minor` of the underlying device.
     pub(crate) fn device(&self) -> Result<String> {
         let said = sh(&format!("findmnt -n -o MAJ:MIN {}", self.mounted.display()))?;
         Ok(said.trim().to_owned())
@@ -141,9 +144,9 @@ impl Volume {
 mod tests {
     use super::*;
 
-    /// Both faults that could harm the machine go by `open`. A test must not try them to see whether they do.
+    /// Both faults that could harm the host go through `open`, so it is tested instead of the faults themselves.
     #[test]
-    fn a_folder_on_which_nothing_is_mounted_is_no_volume() {
+    fn unmounted_directory_cannot_be_opened_as_volume() {
         let directory = tempfile::tempdir().unwrap();
         let volume = Volume::new(directory.path(), "node");
         std::fs::create_dir(volume.path()).unwrap();

@@ -1,5 +1,4 @@
-//! A long way: a process that takes frames out of one TAP interface, holds them for a while, and puts them into another;
-//! and the same in the other direction.
+//! Simulates WAN latency by relaying frames between two TAP interfaces, with a delay in each direction.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -11,12 +10,12 @@ use anyhow::{Result, anyhow};
 
 use super::sys::open_tap;
 
-/// Frames on their way in one direction; more are dropped, as routers do.
+/// The maximum number of frames in flight in one direction. Further frames are dropped, as by a network router.
 const ON_THE_WAY: usize = 20_000;
 /// The longest frame, with room to spare.
 const FRAME: usize = 4_096;
 
-/// Carries frames until an interface is gone.
+/// Relays frames until an interface is removed.
 pub(crate) fn carry(names: &[String; 2], delay: Duration) -> Result<()> {
     let [a, b] = [open_tap(&names[0])?, open_tap(&names[1])?];
     let there = one_way(a.try_clone()?, b.try_clone()?, delay);
@@ -33,14 +32,14 @@ fn one_way(mut from: File, mut to: File, delay: Duration) -> thread::JoinHandle<
         let out = thread::spawn(move || {
             for (when, frame) in due {
                 thread::sleep(when.saturating_duration_since(Instant::now()));
-                // A frame that is not taken is lost, which networks may do.
+                // A failed write loses the frame, as a real network may.
                 let _ = to.write(&frame);
             }
         });
         let mut frame = [0; FRAME];
         loop {
             let length = from.read(&mut frame)?;
-            // Full: dropped.
+            // Drop the frame if the queue is full.
             let _ = held.try_send((Instant::now() + delay, frame[..length].to_vec()));
             if out.is_finished() {
                 return Err(anyhow!("the other end is gone"));
