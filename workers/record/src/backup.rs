@@ -1,4 +1,4 @@
-//! Fetches what a backup consists of: the shards' rows, their logs, and a consistent cut across all shards.
+//! Fetches the parts of a backup: the shards' rows, their logs, and a consistent point across all shards.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hasher, RandomState};
@@ -20,36 +20,35 @@ use crate::error::RecordError;
 use crate::link::{ANSWER, MESSAGE, PAUSE, Record, is_for_now, refused};
 use crate::locations::ShardLocations;
 
-/// Shards stand still for a second at most, so nobody is waited for who says nothing for longer.
+/// Shards pause for at most this long, so waiting longer for a node's response is pointless.
 const HOLD: Duration = Duration::from_secs(1);
 
 /// How long to wait for the remaining nodes' keys after a response, so that a failed node barely delays a backup.
 const KEY_GRACE: Duration = Duration::from_secs(1);
 
-/// A stream that is silent for so long is read elsewhere.
+/// A stream that is silent for this long is abandoned, so that another replica can be read.
 const SILENCE: Duration = Duration::from_secs(20);
 
-/// The position of a shard's log and record at a cut.
+/// The position of a shard's Raft log and audit log at a consistent point.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShardPosition {
-    /// Term of the newest entry of its log.
+    /// The term of the newest Raft log entry.
     pub term: u64,
-    /// Index of the same.
+    /// The index of the newest Raft log entry.
     pub index: u64,
-    /// Entries of its record.
+    /// The number of entries in the audit log.
     pub size: u64,
-    /// The root over them.
+    /// The Merkle root of those entries.
     pub root: Bytes,
 }
 
-/// All shards at one moment.
+/// The positions of all shards at the same moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cut {
-    /// Nothing of it is dated later, microseconds UTC.
+    /// An upper bound on the timestamps of all included entries, in Unix microseconds.
     pub at_us: i64,
-    /// The feature level in force.
+    /// The active feature level.
     pub level: u64,
-    /// Where each shard stood.
     pub shards: BTreeMap<ShardId, ShardPosition>,
 }
 
@@ -60,11 +59,11 @@ impl Record {
         Ok(BackupServiceClient::new(self.shared.channel(address)?).max_decoding_message_size(MESSAGE))
     }
 
-    /// Returns a new backup key from each reachable node that has a cluster key. All nodes are asked, because they
-    /// differ while a cluster key is being rolled out.
+    /// Returns a new backup key from each reachable node that has a cluster key. All nodes are queried, because their
+    /// keys differ while a cluster key is being rolled out.
     ///
     /// # Errors
-    /// No node responds, or the certificate is refused.
+    /// Fails if no node responds, or if the certificate is refused.
     pub async fn backup_keys(&self) -> Result<Vec<wire::CreateBackupKeyResponse>, RecordError> {
         let until = Instant::now() + self.shared.config.patience;
         loop {
@@ -97,10 +96,11 @@ impl Record {
         }
     }
 
-    /// Has all shards stand still together for a moment, some milliseconds beside the way between offices, and says where.
+    /// Briefly pauses all shards at the same time, and returns their positions. The pause lasts a few milliseconds,
+    /// plus the latency between offices.
     ///
     /// # Errors
-    /// They can't for as long as is to be waited, or the certificate is refused.
+    /// Fails if no attempt succeeds within the retry timeout, or if the certificate is refused.
     pub async fn cut(&self) -> Result<Cut, RecordError> {
         let until = Instant::now() + self.shared.config.patience;
         loop {
@@ -120,7 +120,7 @@ impl Record {
         let (shards, mut held) = (places.shards(), Vec::new());
         let (mut cut, mut why) = (Cut { at_us: 0, level: 0, shards: BTreeMap::new() }, Vec::new());
         let mut refused = Ok(());
-        // A node that leads nothing need not answer.
+        // Stop once all shards are covered. Nodes that lead no shard need not respond.
         while !shards.iter().all(|shard| cut.shards.contains_key(shard)) {
             let (address, told) = match tokio::time::timeout_at(until, asked.next()).await {
                 Ok(Some(Ok(Ok(told)))) => told,
@@ -136,7 +136,7 @@ impl Record {
             };
             held.push(address);
             cut.level = cut.level.max(told.level);
-            // Who leads nothing may do so as its clock is wrong.
+            // Ignore the time of a node that leads no shard, because a wrong clock may be the reason for that.
             if !told.shards.is_empty() {
                 cut.at_us = cut.at_us.max(told.now_us);
             }
@@ -150,7 +150,7 @@ impl Record {
                 Some((ShardId::from_slice(&held.shard).ok()?, stand))
             }));
         }
-        // Each says whether it has led its shards all the time, so no two have led one.
+        // Each node confirms that it led its shards throughout the pause, so no shard had two leaders.
         let released = join_all(held.iter().map(|address| self.release(address, hold))).await;
         refused?;
         let lacking = shards.iter().filter(|shard| !cut.shards.contains_key(shard)).count();
@@ -180,18 +180,18 @@ impl Record {
         }
     }
 
-    /// Whether the node's shards have stood still until now.
+    /// Resumes a node's shards, and returns whether they were still paused.
     async fn release(&self, address: &str, hold: u64) -> bool {
         let Ok(mut client) = self.backup_client(address) else { return false };
         let released = tokio::time::timeout(HOLD, client.release_shards(wire::ReleaseShardsRequest { hold })).await;
         released.is_ok_and(|told| told.is_ok_and(|told| told.into_inner().held))
     }
 
-    /// Reads a shard's rows as a replica has them now, chunk by chunk. `tries`: how often it failed before; each time another one is
-    /// asked.
+    /// Opens a stream of a replica's current rows for a shard. `tries` is the number of earlier failures, and selects a
+    /// different replica each time.
     ///
     /// # Errors
-    /// No replica is within reach, or the certificate is refused.
+    /// Fails if the replica is unreachable, or if the certificate is refused.
     pub async fn rows(&self, shard: ShardId, tries: usize) -> Result<ShardRows, RecordError> {
         let address = self.reader(shard, tries).await?;
         let mut client = self.backup_client(&address)?;
@@ -204,7 +204,7 @@ impl Record {
         }
     }
 
-    /// Reads the entries of a shard's log after one, up to another; 0: up to the newest.
+    /// Reads the Raft log entries after index `after`, up to index `to`. A `to` of 0 means the newest entry.
     pub fn log(&self, shard: ShardId, after: u64, to: u64) -> ShardLog {
         ShardLog { record: self.clone(), shard, after, to, pages: None, failed: 0 }
     }
@@ -231,17 +231,17 @@ fn silent(address: &str) -> RecordError {
     RecordError::Unreachable { waited_s: SILENCE.as_secs(), why: format!("{address} stopped responding") }
 }
 
-/// A shard's rows on their way.
+/// A stream of a shard's rows.
 pub struct ShardRows {
     address: String,
     chunks: Streaming<wire::ReadRowsResponse>,
 }
 
 impl ShardRows {
-    /// The next chunk, in storage's format; none after the last.
+    /// Returns the next chunk in the storage format, or `None` at the end.
     ///
     /// # Errors
-    /// The replica is gone: begin anew, elsewhere.
+    /// Fails if the replica becomes unavailable. The caller must then start again with another replica.
     pub async fn next(&mut self) -> Result<Option<Bytes>, RecordError> {
         match tokio::time::timeout(SILENCE, self.chunks.message()).await {
             Ok(Ok(next)) => Ok(next.map(|next| next.chunk)),
@@ -251,7 +251,7 @@ impl ShardRows {
     }
 }
 
-/// A part of a shard's log on its way, whichever replica sends it.
+/// A stream of a range of a shard's Raft log. It switches to another replica if one fails.
 pub struct ShardLog {
     record: Record,
     shard: ShardId,
@@ -261,14 +261,14 @@ pub struct ShardLog {
     failed: usize,
 }
 
-/// How often a log is asked for elsewhere before it fails.
+/// The maximum number of times that a log read switches replicas before it fails.
 const TRIES: usize = 30;
 
 impl ShardLog {
-    /// The next entries, in storage's format; none after the last.
+    /// Returns the next entries in the storage format, or `None` at the end.
     ///
     /// # Errors
-    /// [`RecordError::Purged`]: the log begins later by now. Or no replica is within reach.
+    /// Fails with [`RecordError::Purged`] if the log no longer has the entries, or if no replica is reachable.
     pub async fn next(&mut self) -> Result<Option<Vec<Bytes>>, RecordError> {
         loop {
             let error = match self.next_once().await {

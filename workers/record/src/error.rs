@@ -3,83 +3,75 @@
 use hansard_domain::ShardId;
 use hansard_runtime::net::TlsError;
 
-/// Why a worker cannot go on.
+/// An error that stops a worker or one of its calls.
 #[derive(Debug, thiserror::Error)]
 pub enum RecordError {
-    /// The certificate can't be used.
+    /// The worker's TLS identity is unusable.
     #[error(transparent)]
     Tls(#[from] TlsError),
-    /// An address is none.
+    /// A node's address is invalid.
     #[error(transparent)]
     Address(#[from] std::io::Error),
-    /// A node refuses what it is asked, and will again.
+    /// A node refused the request, and a retry would not help.
     #[error("{node} refused the request: {why}")]
     Refused {
         /// The node's address.
         node: String,
-        /// In its words.
         why: String,
     },
-    /// No node could be asked for as long as was to be waited.
+    /// No node responded within the retry timeout.
     #[error("no response within {waited_s} s; last error: {why}")]
     Unreachable {
-        /// Seconds.
         waited_s: u64,
-        /// What went wrong last.
+        /// The last error.
         why: String,
     },
-    /// The nodes are of another cluster than before.
+    /// The nodes report a different cluster id than before.
     #[error(
         "the nodes now belong to cluster {found} instead of {known}: it was restored from a backup, or it is a \
          different cluster. Check with its operators, and restart this process if it was restored"
     )]
     Restored {
-        /// The cluster of before.
+        /// The previous cluster id.
         known: String,
-        /// The one that is there now.
+        /// The current cluster id.
         found: String,
     },
-    /// A shard goes on from a copy outside its office.
+    /// A shard has resumed from an off-site replica after a forced failover.
     #[error(
         "shard {shard} was failed over from a lost office, so the entries read most recently may have been \
          discarded: restart this process"
     )]
     Rescued {
-        /// The shard.
         shard: ShardId,
     },
-    /// What came is not what the record can hold.
+    /// A node sent an entry that is invalid or out of sequence.
     #[error("cannot read the audit log of shard {shard} at entry {index}: {why}")]
     Broken {
-        /// The shard.
         shard: ShardId,
-        /// The entry that was to come.
+        /// The index of the expected entry.
         index: u64,
-        /// What is wrong.
         why: String,
     },
-    /// Two processes go by one name.
+    /// Two processes use the same worker name.
     #[error(
         "another process has advanced the cursor of {worker} in shard {shard} to {index}, ahead of this process: \
          stop one of them"
     )]
     Doubled {
-        /// The worker's name.
         worker: String,
-        /// The shard.
         shard: ShardId,
-        /// Where the cursor is.
+        /// The cursor's stored position.
         index: u64,
     },
-    /// A shard's log begins later by now.
+    /// The requested entries have been purged from a shard's Raft log.
     #[error("the log of shard {shard} no longer goes back to entry {after}")]
     Purged {
-        /// The shard.
         shard: ShardId,
-        /// The entry after which it was to be read.
+        /// The index after which the log was to be read.
         after: u64,
     },
-    /// The worker's own work failed.
+    /// The worker's own processing failed.
     #[error("{0}")]
     Work(String),
 }

@@ -1,4 +1,4 @@
-//! Notes an export in the record, before the record is read for it.
+//! Records an export in the audit log, before any entries are read for it.
 
 use std::ops::Range;
 
@@ -9,34 +9,34 @@ use hansard_proto::cluster::v1 as wire;
 use crate::error::RecordError;
 use crate::link::Record;
 
-/// Who hands it on, and why.
+/// Describes an export for its audit event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExportNote {
-    /// Drawn once for an export, which is noted once then.
+    /// A random id for the export, so that retries record it only once.
     pub request: [u8; 16],
     /// The worker's name.
     pub worker: String,
-    /// The number of the case; empty if it is for none.
+    /// The case number, or empty if there is no case.
     pub case: String,
-    /// Why.
     pub reason: String,
-    /// What is exported, in words.
+    /// A description of the exported data.
     pub what: String,
 }
 
 impl Record {
-    /// Notes an export, so that records officers see it.
+    /// Records an export, so that records officers can see it.
     ///
     /// # Errors
-    /// As [`Record::shards`]; nodes of earlier releases refuse it.
+    /// See [`Record::shards`]. Nodes of earlier releases refuse the request.
     pub async fn note_export(&self, note: &ExportNote) -> Result<(), RecordError> {
         self.note(note, None).await.map(|_| ())
     }
 
-    /// The same where only how much was said is counted and handed on, within a time in microseconds UTC.
+    /// Records an export of only message counts, for the period `time_us` (Unix microseconds).
     ///
     /// # Errors
-    /// As [`Record::note_export`]; nodes refuse it unless two people have let it, and the time is over.
+    /// See [`Record::note_export`]. Nodes also refuse unless two people have approved such statistics and the period
+    /// has ended.
     pub async fn note_figures(&self, note: &ExportNote, time_us: Range<i64>) -> Result<(), RecordError> {
         let counting = wire::Counting { from_us: time_us.start, until_us: time_us.end };
         if self.note(note, Some(counting)).await? {

@@ -10,11 +10,11 @@ use crate::error::RecordError;
 use crate::link::Record;
 
 impl Record {
-    /// Has it recorded what is known of a file of a message, for everybody who sees that. Saying it again changes nothing; false if the
-    /// message was erased. `shard` is whose record the message came from.
+    /// Records a scan verdict for a message's file, visible to all who can see the message. Idempotent. Returns `false`
+    /// if the message was erased. `shard` is the shard from whose audit log the message was read.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn judge_file(
         &self,
         worker: &str,
@@ -39,10 +39,11 @@ impl Record {
         told.await
     }
 
-    /// The files of a shard's messages that were held and never said: they are kept as long as these.
+    /// Lists the files of a shard's held messages that were never posted. The files are kept as long as the messages
+    /// are.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn unsaid_files(&self, shard: ShardId) -> Result<Vec<FileId>, RecordError> {
         let (mut found, mut after) = (Vec::new(), None);
         loop {
@@ -63,10 +64,10 @@ impl Record {
         }
     }
 
-    /// The messages of a person that have any of these files, wherever they are.
+    /// Finds the messages of a user that contain any of these files, in all shards.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn attached(&self, person: PersonId, files: &[FileId]) -> Result<Vec<Attached>, RecordError> {
         let files: Vec<Bytes> = files.iter().map(|file| Bytes::copy_from_slice(file.as_bytes())).collect();
         let mut found = Vec::new();

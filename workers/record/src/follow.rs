@@ -1,4 +1,4 @@
-//! Streams one shard's record from a given index, from any node that has a replica.
+//! Streams one shard's audit log from a given index, from any node that has a replica.
 
 use std::time::Duration;
 
@@ -10,23 +10,24 @@ use tonic::Streaming;
 use crate::error::RecordError;
 use crate::link::{PAUSE, Record, is_for_now, refused};
 
-/// A feed says something every second. One that is silent for so long is followed elsewhere.
+/// A feed sends a heartbeat every second. If it is silent for this long, another replica is used.
 const SILENCE: Duration = Duration::from_secs(5);
 
-/// A subscription to one shard's record.
+/// A subscription to one shard's audit log.
 pub struct Follow {
     record: Record,
     shard: ShardId,
     next: u64,
     feed: Option<(String, Streaming<wire::FollowRecordResponse>)>,
-    /// Tries that failed since something came: each goes to the next replica.
+    /// The number of consecutive failures. Each failure selects the next replica.
     failed: usize,
-    /// Of the last rescue before this began. A later one may give up entries that were handed out.
+    /// The term of the last forced failover before this subscription began. A later failover may discard entries that
+    /// were already returned.
     rescued_term: Option<u64>,
 }
 
 impl Record {
-    /// Follows a shard's record from this index on.
+    /// Follows a shard's audit log, starting at index `from`.
     pub fn follow(&self, shard: ShardId, from: u64) -> Follow {
         Follow {
             record: self.clone(),
@@ -40,11 +41,11 @@ impl Record {
 }
 
 impl Follow {
-    /// The next entries, in order and without holes; waits until there are some. Nothing is lost when the wait is given up.
+    /// Waits for the next entries, and returns them in order and without holes. Cancel safe.
     ///
     /// # Errors
-    /// The certificate is refused, the shard was rescued meanwhile, or what comes can't be the record. Nodes that are
-    /// out of reach are waited for.
+    /// Fails if the certificate is refused, the shard has had a forced failover, or an entry is invalid. Unreachable
+    /// nodes are retried indefinitely.
     pub async fn next(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
         loop {
             let entries = self.hear().await?;
@@ -54,10 +55,10 @@ impl Follow {
         }
     }
 
-    /// The same, but comes back without entries too, every second in which there was none.
+    /// Like [`Follow::next`], but also returns an empty list for each second without new entries.
     ///
     /// # Errors
-    /// As [`Follow::next`].
+    /// See [`Follow::next`].
     pub async fn hear(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
         loop {
             if let Some(term) = self.record.shared.rescued_term(self.shard)
@@ -94,7 +95,7 @@ impl Follow {
         }
     }
 
-    /// Connects to the best replica that has not failed lately.
+    /// Connects to the best replica that has not failed recently.
     async fn open(&mut self) -> Result<(), RecordError> {
         let shared = &self.record.shared;
         if self.failed > 0 {

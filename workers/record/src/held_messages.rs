@@ -1,4 +1,4 @@
-//! Lists the messages that were held for review and never delivered. No record contains them.
+//! Lists the messages that were held for review and never delivered. The audit log does not contain them.
 
 use std::collections::BTreeSet;
 
@@ -10,10 +10,10 @@ use crate::error::RecordError;
 use crate::link::Record;
 
 impl Record {
-    /// What a shard keeps of these people that waits for a reviewer, or that one has rejected.
+    /// Lists these users' messages in a shard that are waiting for review or were rejected.
     ///
     /// # Errors
-    /// As [`Record::shards`]; nodes of earlier releases refuse it.
+    /// See [`Record::shards`]. Nodes of earlier releases refuse the request.
     pub async fn unsaid(&self, shard: ShardId, people: &BTreeSet<PersonId>) -> Result<Vec<ReviewItem>, RecordError> {
         let (mut found, mut after) = (Vec::new(), None);
         loop {

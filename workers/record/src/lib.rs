@@ -1,4 +1,4 @@
-//! The client library for workers: processes that read the whole record, such as exports, search and virus scans.
+//! The client library for workers: processes that read the whole audit log, such as exports, search and virus scans.
 //!
 //! A worker implements [`Worker`], and [`run`] gives it every shard's entries in order, each once, across changes of
 //! leaders, replicas and placement. The cluster stores the worker's progress as its cursor.

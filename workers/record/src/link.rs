@@ -1,4 +1,4 @@
-//! The connections to the nodes. Calls are retried until a node answers.
+//! The connections to the nodes. Calls are retried until a node responds or the retry timeout expires.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -18,45 +18,42 @@ use crate::locations::ShardLocations;
 
 pub(crate) type Client = RecordServiceClient<Channel>;
 
-/// Between two tries.
 pub(crate) const PAUSE: Duration = Duration::from_millis(200);
 
-/// Before the node is asked that another one calls the leader: they may disagree for a moment.
+/// The delay before following a leader hint, because nodes may briefly disagree about the leader.
 const HOP: Duration = Duration::from_millis(10);
 
-/// How long an answer may take.
 pub(crate) const ANSWER: Duration = Duration::from_secs(10);
 
-/// Largest message of a node, bytes.
+/// The maximum size of a message from a node.
 pub(crate) const MESSAGE: usize = 4 << 20;
 
-/// How a cluster's record is reached.
+/// The settings for connecting to a cluster's audit log.
 #[derive(Clone, Debug)]
 pub struct RecordConfig {
-    /// Some of its nodes, `host:port`; the others are found by them.
+    /// The seed nodes, as `host:port`. The other nodes are discovered through them.
     pub nodes: Vec<String>,
-    /// Where the worker runs: replicas at the same site are read first.
+    /// The worker's site. Replicas at the same site are preferred.
     pub site: String,
-    /// A worker's certificate; none speaks plaintext.
+    /// The worker's TLS identity, or `None` for plaintext.
     pub tls: Option<TlsPaths>,
-    /// How long nodes may be out of reach before a call fails; following goes on trying for ever.
+    /// How long a call is retried while the nodes are unreachable. A subscription retries indefinitely.
     pub patience: Duration,
 }
 
-/// How far a worker has come with a record.
+/// A worker's position in one shard's audit log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cursor {
-    /// The worker.
+    /// The worker's name.
     pub worker: String,
-    /// Whose record it is.
     pub shard: ShardId,
-    /// The first entry that it has not done.
+    /// The index of the first unprocessed entry.
     pub index: u64,
-    /// When it moved last, microseconds UTC.
+    /// When the cursor last moved, in Unix microseconds.
     pub moved_us: i64,
 }
 
-/// A cluster's record. Clones share their connections.
+/// A client for a cluster's audit log. Clones share their connections.
 #[derive(Clone)]
 pub struct Record {
     pub(crate) shared: Arc<Shared>,
@@ -76,67 +73,66 @@ struct State {
 }
 
 impl Record {
-    /// Nothing is asked yet.
+    /// Creates a client without connecting.
     ///
     /// # Errors
-    /// The certificate can't be used.
+    /// Fails if the TLS identity is unusable.
     pub fn new(config: RecordConfig, transport: Arc<dyn Transport>) -> Result<Self, RecordError> {
         let tls = config.tls.as_ref().map(Tls::load).transpose()?;
         config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
         Ok(Self { shared: Arc::new(Shared { config, transport, tls, state: Mutex::default() }) })
     }
 
-    /// How long nodes may be out of reach before a call fails.
+    /// Returns how long a call is retried while the nodes are unreachable.
     pub fn patience(&self) -> Duration {
         self.shared.config.patience
     }
 
-    /// The cluster's id.
+    /// Returns the cluster's id.
     ///
     /// # Errors
-    /// No node answers, or the certificate is refused.
+    /// See [`Record::shards`].
     pub async fn cluster(&self) -> Result<String, RecordError> {
         Ok(self.shared.look().await?.cluster)
     }
 
-    /// The shards that were rescued from a lost office, each with the term of its log in which it went on.
+    /// Returns the shards that had a forced failover, each with the Raft term in which it resumed.
     ///
     /// # Errors
-    /// No node answers, or the certificate is refused.
+    /// See [`Record::shards`].
     pub async fn rescued(&self) -> Result<std::collections::BTreeMap<ShardId, u64>, RecordError> {
         Ok(self.shared.look().await?.rescued)
     }
 
-    /// All shards, that of the cluster itself included.
+    /// Returns all shards, including `meta`.
     ///
     /// # Errors
-    /// No node answers, or the certificate is refused.
+    /// Fails if no node responds, or if the certificate is refused.
     pub async fn shards(&self) -> Result<Vec<ShardId>, RecordError> {
         Ok(self.shared.look().await?.shards())
     }
 
-    /// How many entries a record has, at least all that were acknowledged before the call.
+    /// Returns the length of a shard's audit log, including all entries acknowledged before the call.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn size(&self, shard: ShardId) -> Result<u64, RecordError> {
         Ok(self.ask(shard).await?.entries)
     }
 
-    /// The least that the time can be, microseconds UTC, as the cluster believes it. What a worker deletes by its age
-    /// goes by this, as the worker's own clock may be ahead. None if the cluster has only just started, or is of a
-    /// release that does not say.
+    /// Returns the trusted cluster time in Unix microseconds. Use it to delete data by age, since the worker's own
+    /// clock may be ahead. Returns `None` if the cluster has only just started, or its release does not report it.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
         Ok(Some(self.ask(ShardId::META).await?.surely_us).filter(|surely_us| *surely_us != 0))
     }
 
-    /// How far all workers have come, with all records.
+    /// Returns the cursors of all workers in all shards.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn cursors(&self) -> Result<Vec<Cursor>, RecordError> {
         let mut found = Vec::new();
         for keeper in self.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
@@ -146,36 +142,36 @@ impl Record {
         Ok(found)
     }
 
-    /// Where a worker's cursor in a record is; none if it never had one.
+    /// Returns a worker's cursor in a shard, or `None` if it has none.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn cursor(&self, worker: &str, shard: ShardId) -> Result<Option<u64>, RecordError> {
         let keeper = self.keeper(shard).await?;
         let mut told = self.ask(keeper).await?.cursors.into_iter().filter_map(cursor);
         Ok(told.find(|cursor| cursor.worker == worker && cursor.shard == shard).map(|cursor| cursor.index))
     }
 
-    /// Moves a worker's cursor, which never goes back; where it is now.
+    /// Advances a worker's cursor, and returns its position. A cursor never moves backwards.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn move_cursor(&self, worker: &str, shard: ShardId, index: u64) -> Result<u64, RecordError> {
         self.tell(worker, shard, index, false).await
     }
 
-    /// Forgets a worker's cursor: the worker is to come no more.
+    /// Deletes a worker's cursor in a shard.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn end_cursor(&self, worker: &str, shard: ShardId) -> Result<(), RecordError> {
         self.tell(worker, shard, 0, true).await.map(drop)
     }
 
-    /// People who can be written to by e-mail, as meta's leader knows them.
+    /// Lists the users who can receive e-mail, from the leader of `meta`.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn addressees(
         &self,
         request: wire::ListAddresseesRequest,
@@ -190,10 +186,10 @@ impl Record {
         told.await
     }
 
-    /// What waits for people (their ids; at most 100) in a shard's rooms.
+    /// Returns the unread counts of up to 100 users in a shard's rooms.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn waiting(&self, shard: ShardId, people: Vec<Bytes>) -> Result<Vec<wire::WaitingOf>, RecordError> {
         let request = wire::ReadWaitingRequest { shard: hansard_proto::convert::bytes(shard), people };
         let told = self.shared.at_leader(shard, |mut client| {
@@ -206,10 +202,10 @@ impl Record {
         told.await
     }
 
-    /// Notes that somebody is told by e-mail at this time; false if another one was faster. `revision`: of the note that was read.
+    /// Records when a user's digest is sent. Returns `false` if another worker has changed it since `revision`.
     ///
     /// # Errors
-    /// As [`Record::shards`]; then it may be noted or not.
+    /// See [`Record::shards`]. After an error, the time may or may not be recorded.
     pub async fn note_digest(&self, person: PersonId, revision: u64, told_us: i64) -> Result<bool, RecordError> {
         let request = wire::NoteDigestRequest { person: hansard_proto::convert::bytes(person), revision, told_us };
         let told = self.shared.at_leader(ShardId::META, |mut client| {
@@ -222,17 +218,17 @@ impl Record {
         told.await
     }
 
-    /// The ids of people who have a reminder in a shard that is due and unclaimed.
+    /// Returns the ids of the users who have a due, unclaimed reminder in a shard.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn reminded(&self, shard: ShardId) -> Result<Vec<Bytes>, RecordError> {
         let request = wire::ListRemindedRequest { shard: hansard_proto::convert::bytes(shard) };
         let told = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
                 let told = match client.list_reminded(request).await {
-                    // While a node of a release without reminders runs, there are none.
+                    // No reminders can exist while a node runs a release that does not support them.
                     Err(status) if status.code() == tonic::Code::Unimplemented => return Ok(Ok(Vec::new())),
                     told => told?.into_inner(),
                 };
@@ -242,10 +238,11 @@ impl Record {
         told.await
     }
 
-    /// Claims a person's due reminders in a shard, and returns those that no other worker holds; or ends those in `end`.
+    /// Claims a user's due reminders in a shard, and returns those that no other worker holds. If `end` is not empty,
+    /// completes those reminders instead.
     ///
     /// # Errors
-    /// As [`Record::shards`]; then they may be claimed or not.
+    /// See [`Record::shards`]. After an error, the reminders may or may not be claimed.
     pub async fn claim_reminders(
         &self,
         shard: ShardId,
@@ -264,11 +261,11 @@ impl Record {
         told.await
     }
 
-    /// Has the link made by which somebody chooses another password, if an operator waits for it. `hash`: the SHA-256 of its secret. Whom to
-    /// send it to, if it may go by e-mail.
+    /// Creates a password reset link whose secret has the SHA-256 `hash`, if an operator has requested one. Returns the
+    /// recipient if the link may be sent by e-mail.
     ///
     /// # Errors
-    /// As [`Record::shards`]; then it may be made or not, and nobody else has its secret.
+    /// See [`Record::shards`]. After an error the link may exist, but only the caller has its secret.
     pub async fn mail_reset(&self, person: PersonId, hash: [u8; 32]) -> Result<Option<wire::Addressee>, RecordError> {
         let person = hansard_proto::convert::bytes(person);
         let request = wire::MailResetRequest { person, secret_hash: hash.to_vec().into() };
@@ -314,7 +311,7 @@ impl Record {
         told.await
     }
 
-    /// The shard that keeps the cursors of another one's record: each its own, and the first one those of the cluster's.
+    /// Returns the shard that stores the cursors for `shard`: the shard itself, or the first room shard for `meta`.
     async fn keeper(&self, shard: ShardId) -> Result<ShardId, RecordError> {
         if shard != ShardId::META {
             return Ok(shard);
@@ -332,7 +329,7 @@ fn cursor(told: wire::WorkerCursor) -> Option<Cursor> {
     Some(Cursor { worker, shard: ShardId::from_slice(&shard).ok()?, index, moved_us })
 }
 
-/// Whether asking again, or elsewhere, may help.
+/// Returns whether a retry, possibly at another node, may succeed.
 pub(crate) fn is_for_now(status: &Status) -> bool {
     use Code::{Aborted, Cancelled, DeadlineExceeded, Internal, ResourceExhausted, Unavailable, Unknown};
     matches!(
@@ -346,12 +343,12 @@ impl Shared {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).places.clone()
     }
 
-    /// To a node, made when it is first used.
+    /// Creates a channel to a node, which connects on first use.
     pub(crate) fn channel(&self, address: &str) -> Result<Channel, RecordError> {
         Ok(channel(self.transport.clone(), address, self.tls.clone(), Role::Node)?)
     }
 
-    /// A connection of its own.
+    /// Creates a client with its own connection.
     pub(crate) fn connect(&self, address: &str) -> Result<Client, RecordError> {
         let channel = self.channel(address)?;
         Ok(RecordServiceClient::new(channel).max_decoding_message_size(MESSAGE))
@@ -367,13 +364,13 @@ impl Shared {
         Ok(client)
     }
 
-    /// The term in which a shard went on after its last rescue, or 0; `None` before a node has told anything.
+    /// Returns the term of a shard's last forced failover, or 0. Returns `None` until a node has responded.
     pub(crate) fn rescued_term(&self, shard: ShardId) -> Option<u64> {
         let places = &self.state.lock().unwrap_or_else(PoisonError::into_inner).places;
         (!places.cluster.is_empty()).then(|| places.rescued.get(&shard).copied().unwrap_or(0))
     }
 
-    /// Asks the nodes, one after the other, where everything is.
+    /// Reloads the shard locations from the first node that responds.
     pub(crate) async fn look(&self) -> Result<ShardLocations, RecordError> {
         let until = Instant::now() + self.config.patience;
         let mut why = "no nodes are configured".to_owned();
@@ -399,7 +396,7 @@ impl Shared {
         }
     }
 
-    /// Asks a replica of a shard, the nearest one that answers.
+    /// Calls the nearest replica of a shard that responds.
     pub(crate) async fn at_reader<T, F>(&self, shard: ShardId, call: impl Fn(Client) -> F) -> Result<T, RecordError>
     where
         F: Future<Output = Result<T, Status>>,
@@ -420,7 +417,7 @@ impl Shared {
         }
     }
 
-    /// Asks a replica at the worker's own site, once. `None` if there is none, or it gives no answer.
+    /// Calls a replica at the worker's site, once. Returns `None` if there is none or the call fails.
     pub(crate) async fn at_near<T, F>(&self, shard: ShardId, call: impl FnOnce(Client) -> F) -> Option<T>
     where
         F: Future<Output = Result<tonic::Response<T>, Status>>,
@@ -429,7 +426,7 @@ impl Shared {
         Some(tokio::time::timeout(ANSWER, call(self.client(&address).ok()?)).await.ok()?.ok()?.into_inner())
     }
 
-    /// Asks a shard's leader, wherever it is by now. `call` says who leads if the node does not.
+    /// Calls a shard's leader. If the node is not the leader, `call` returns the leader's id as its inner error.
     pub(crate) async fn at_leader<T, F>(&self, shard: ShardId, call: impl Fn(Client) -> F) -> Result<T, RecordError>
     where
         F: Future<Output = Result<Result<T, u64>, Status>>,

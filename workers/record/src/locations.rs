@@ -1,4 +1,4 @@
-//! Which nodes hold each shard.
+//! Tracks which nodes hold each shard.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -15,12 +15,12 @@ pub(crate) struct NodeLocation {
     pub(crate) address: String,
 }
 
-/// The nodes that hold each shard, as some node reported them.
+/// The nodes that hold each shard, as last reported by a node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ShardLocations {
     /// The cluster's id, as text.
     pub(crate) cluster: String,
-    /// The shards that were rescued, and the terms in which they went on.
+    /// The shards that had a forced failover, each with the term in which it resumed.
     pub(crate) rescued: BTreeMap<ShardId, u64>,
     nodes: BTreeMap<u64, NodeLocation>,
     shards: BTreeMap<ShardId, (Vec<u64>, u64)>,
@@ -49,15 +49,15 @@ impl From<wire::ListReplicasResponse> for ShardLocations {
 }
 
 impl ShardLocations {
-    /// Takes over what a node has told.
+    /// Replaces the locations with a newer report.
     ///
     /// # Errors
-    /// It is of another cluster: what was read of the record so far may not be in this one, and its end may be earlier.
+    /// Fails if the report is from another cluster, whose audit log may be shorter or lack the entries read so far.
     pub(crate) fn renew(&mut self, mut told: Self) -> Result<(), RecordError> {
         if !self.cluster.is_empty() && told.cluster != self.cluster {
             return Err(RecordError::Restored { known: self.cluster.clone(), found: told.cluster });
         }
-        // A node that is behind may not know of a rescue yet.
+        // A lagging node may not know about a forced failover yet, so keep the highest term.
         for (shard, term) in std::mem::take(&mut self.rescued) {
             told.rescued.entry(shard).and_modify(|told| *told = term.max(*told)).or_insert(term);
         }
@@ -65,12 +65,12 @@ impl ShardLocations {
         Ok(())
     }
 
-    /// All shards, that of the cluster itself included.
+    /// Returns all shards, including `meta`.
     pub(crate) fn shards(&self) -> Vec<ShardId> {
         self.shards.keys().copied().collect()
     }
 
-    /// The first shard of rooms: it keeps the cursors of the cluster's own record.
+    /// Returns the first room shard, which stores the cursors for `meta`.
     pub(crate) fn first(&self) -> Option<ShardId> {
         self.shards.keys().copied().find(|shard| *shard != ShardId::META)
     }
@@ -83,8 +83,8 @@ impl ShardLocations {
         self.nodes.values().map(|place| &*place.address)
     }
 
-    /// Whom to ask for a shard's leader: it itself, as far as is known; every other time, and where nobody knows it who has no replica,
-    /// one of those who have, who know it better.
+    /// Returns the address to try for a leader request. Even attempts use the known leader. Odd attempts, and all
+    /// attempts if no leader is known, rotate through the replicas, which have newer information about the leader.
     pub(crate) fn whom(&self, shard: ShardId, tries: usize) -> Option<String> {
         let (nodes, leader) = self.shards.get(&shard)?;
         let leader = self.address(*leader).filter(|_| tries.is_multiple_of(2));
@@ -92,16 +92,17 @@ impl ShardLocations {
         leader.or_else(other).map(str::to_owned)
     }
 
-    /// A replica of a shard at this site that answers reads of a stated age.
+    /// Returns a replica at `site` that serves reads with bounded staleness.
     pub(crate) fn near(&self, shard: ShardId, site: &str) -> Option<String> {
         let mut replicas = self.near_readers.get(&shard)?.iter().filter_map(|id| self.nodes.get(id));
         replicas.find(|place| place.site == site).map(|place| place.address.clone())
     }
 
-    /// Where a shard's record can be read, the best place first: near, and not at its leader, who has enough to do.
+    /// Returns the addresses from which a shard's audit log can be read, best first. Replicas at `site` are preferred,
+    /// and then followers, to spare the leader.
     pub(crate) fn readers(&self, shard: ShardId, site: &str) -> Vec<String> {
         let Some((nodes, leader)) = self.shards.get(&shard) else { return Vec::new() };
-        // Those that are equally good take turns, by shard.
+        // Break ties by a hash, so that different shards are read from different replicas.
         let turn = |node: &u64| {
             let mut hasher = DefaultHasher::new();
             (shard, node).hash(&mut hasher);
@@ -123,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn who_has_read_one_cluster_goes_on_with_no_other() {
+    fn report_from_another_cluster_is_rejected() {
         let told = |id| {
             let cluster = ClusterId::from_bytes([id; 16]).as_bytes().to_vec().into();
             ShardLocations::from(wire::ListReplicasResponse { cluster, ..wire::ListReplicasResponse::default() })
@@ -137,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_behind_takes_no_rescue_back() {
+    fn stale_report_does_not_lower_failover_term() {
         let told = |rescued_term| {
             let shards = vec![wire::ShardReplicas { shard: vec![7; 16].into(), rescued_term, ..Default::default() }];
             ShardLocations::from(wire::ListReplicasResponse {
@@ -154,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn replicas_that_are_equally_good_take_turns() {
+    fn reads_are_spread_over_equivalent_replicas() {
         let node = |id| wire::NodeInfo { id, address: format!("n{id}:1"), ..wire::NodeInfo::default() };
         let shard =
             |byte| wire::ShardReplicas { shard: vec![byte; 16].into(), nodes: vec![1, 2, 3], ..Default::default() };
@@ -171,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_is_read_nearby_and_rather_not_at_its_leader() {
+    fn readers_prefer_local_site_and_followers() {
         let node = |id, site: &str| wire::NodeInfo {
             id,
             site: site.to_owned(),

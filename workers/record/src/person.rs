@@ -1,4 +1,4 @@
-//! Reads the part of the record that a person may see. The nodes decide that by the same rules as in rooms.
+//! Reads the part of the audit log that a user may see. The nodes apply the same visibility rules as in rooms.
 
 use bytes::Bytes;
 use hansard_domain::{Interval, PersonId, RoomId, ShardId, Sight};
@@ -8,36 +8,34 @@ use hansard_proto::convert::{bytes, id_of_bytes};
 use crate::error::RecordError;
 use crate::link::{Client, Record};
 
-/// How old the view may be in which a person's hits are read, where the cluster has offices.
+/// The maximum staleness of the local replica from which a user's search hits are read, in a cluster with offices.
 const NEAR_MS: u32 = 5_000;
 
-/// A room that a person may read.
+/// A room that a user may read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VisibleRoom {
-    /// The room.
     pub room: RoomId,
-    /// The shard where it is.
     pub shard: ShardId,
-    /// What of it.
+    /// The seqs that the user may see.
     pub sight: Sight,
 }
 
 impl Record {
-    /// The shards of rooms, as last known.
+    /// Returns the shards that hold rooms, from the cache if possible.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn room_shards(&self) -> Result<Vec<ShardId>, RecordError> {
         let known = self.shared.places().shards();
         let shards = if known.is_empty() { self.shards().await? } else { known };
         Ok(shards.into_iter().filter(|shard| *shard != ShardId::META).collect())
     }
 
-    /// The rooms of a shard that a person may read, as a nearby replica knows them. If `rooms` is empty, it checks all
-    /// on the person's list. With `looking`, it returns the rooms in which an auditor's scopes show something.
+    /// Returns the rooms of a shard that a user may read, according to a nearby replica. If `rooms` is empty, checks
+    /// all rooms on the user's list. With `audit_access`, returns the rooms that an auditor's scopes cover instead.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn sights(
         &self,
         shard: ShardId,
@@ -70,7 +68,7 @@ impl Record {
                 let sight = Sight::new(of.visible.iter().map(interval).collect());
                 Some(VisibleRoom { room: id_of_bytes("room", &of.room).ok()?, shard, sight })
             }));
-            // Pages for auditors may be empty though more follow.
+            // An auditor's page may be empty even though more pages follow.
             let last = told.rooms.last().map(|last| last.room.clone());
             match if told.next.is_empty() { last } else { Some(told.next) } {
                 Some(last) if told.more => after = last,
@@ -79,11 +77,11 @@ impl Record {
         }
     }
 
-    /// Messages of a shard as a person sees them now; those that the person may not see are left out. `looking`: as an auditor, who sees them
-    /// as they were written.
+    /// Returns these messages as the user sees them now, omitting any that the user may not see. With `audit_access`,
+    /// returns them as originally written, for an auditor.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn messages(
         &self,
         shard: ShardId,

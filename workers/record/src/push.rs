@@ -10,10 +10,10 @@ use crate::error::RecordError;
 use crate::link::Record;
 
 impl Record {
-    /// Commits an action of the push worker's; false if the cluster's feature level has no push yet.
+    /// Commits an action of the push worker. Returns `false` if the cluster's feature level does not support push yet.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn change_push(&self, action: PushAction) -> Result<bool, RecordError> {
         let action = AccountAction::Push(action);
         let request = &wire::ChangePushRequest { kind: action.kind().number().into(), content: action.content() };
@@ -27,10 +27,10 @@ impl Record {
         told.await
     }
 
-    /// Whom a part of a shard's record notifies, as a replica nearby knows it.
+    /// Returns the users whom a range of a shard's audit log notifies, according to a nearby replica.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn notified(
         &self,
         shard: ShardId,
@@ -42,10 +42,10 @@ impl Record {
         Ok(told.await?.into_inner())
     }
 
-    /// Those of these people who have subscriptions, likewise.
+    /// Returns the push subscriptions of those of `people` who have any, according to a nearby replica.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn subscribers(&self, people: &[PersonId]) -> Result<Vec<wire::Subscriber>, RecordError> {
         let request = &wire::ReadSubscribersRequest { people: people.iter().copied().map(bytes).collect() };
         let told = self

@@ -1,4 +1,4 @@
-//! Feeds the records of all shards to a worker, and stores its cursors in the cluster.
+//! Feeds the audit logs of all shards to a worker, and stores its cursors in the cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -12,41 +12,42 @@ use tokio::task::JoinSet;
 use crate::error::RecordError;
 use crate::link::Record;
 
-/// A cursor is moved so often at most: each move is a command of its shard.
+/// The minimum interval between cursor updates, each of which is a command in the shard.
 const TELLING: Duration = Duration::from_secs(2);
 
-/// How often new shards are looked for.
+/// How often the list of shards is refreshed.
 const LOOKING: Duration = Duration::from_secs(30);
 
-/// What works on the record. Each shard is a sequence of its own; they come at the same time.
+/// A consumer of the audit log. Each shard's entries arrive in order, and shards are processed concurrently.
 pub trait Worker: Send + Sync + 'static {
-    /// The name of its cursors.
+    /// The name under which the cluster stores the worker's cursors.
     fn name(&self) -> &str;
 
-    /// The first entry of a record that it has not done, by what it keeps itself; none if it keeps nothing, and its cursor is to tell.
+    /// Returns the index of the first unprocessed entry according to the worker's own state, or `None` to resume from
+    /// its stored cursor.
     fn begin(&self, shard: ShardId) -> impl Future<Output = Result<Option<u64>, RecordError>> + Send;
 
-    /// Works on the next entries of a record. When it returns they are done, whatever happens then: they never come again, unless it has
-    /// nothing of its own and the process ends before its cursor has moved.
+    /// Processes the next entries of a shard. They count as done once this returns. They are delivered again only if
+    /// the worker has no state of its own, and the process exits before the cursor is saved.
     fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> impl Future<Output = Result<(), RecordError>> + Send;
 
-    /// For a second a record has had nothing that was not taken. Told again every second, until there is something.
+    /// Called every second while the worker has processed all entries of the shard.
     fn is_at_the_end(&self, _shard: ShardId) {}
 }
 
-/// How far a worker goes.
+/// When a worker stops.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Until {
-    /// To the end that the records have when it begins. Its cursors end with it.
+    /// At the end that each audit log had when the worker started. The worker's cursors are then deleted.
     Now,
-    /// On and on.
+    /// Only when the future is dropped.
     Stopped,
 }
 
-/// Runs a worker; for each record, how far it came. It can be dropped at any moment.
+/// Runs a worker, and returns the index that it reached in each shard. The future can be dropped at any time.
 ///
 /// # Errors
-/// The first of [`RecordError`].
+/// Returns the first error from any shard.
 pub async fn run(
     record: &Record,
     worker: Arc<impl Worker>,
@@ -78,10 +79,11 @@ pub async fn run(
     }
 }
 
-/// Runs a worker on these records, up to these ends, which they must have come to. Its cursors end with it.
+/// Runs a worker on each shard in `ends`, up to the given index, which the audit log must already have reached. Then
+/// deletes the worker's cursors.
 ///
 /// # Errors
-/// The first of [`RecordError`].
+/// Returns the first error from any shard.
 pub async fn run_to(
     record: &Record,
     worker: Arc<impl Worker>,
@@ -97,7 +99,7 @@ pub async fn run_to(
     Ok(())
 }
 
-/// Follows one shard, up to an end or for ever.
+/// Follows one shard, up to `end` or indefinitely.
 async fn one(record: Record, worker: Arc<impl Worker>, shard: ShardId, end: Option<u64>) -> Result<(), RecordError> {
     let from = match worker.begin(shard).await? {
         Some(own) => own,
@@ -105,7 +107,7 @@ async fn one(record: Record, worker: Arc<impl Worker>, shard: ShardId, end: Opti
     };
     match end {
         Some(end) if from >= end => return record.end_cursor(worker.name(), shard).await,
-        // Else all could be read before the cluster hears of it, and no entry would tell of that.
+        // Create the cursor first. Otherwise the worker could read everything before the cluster records that it did.
         Some(_) => begin(&record, worker.name(), shard, from).await?,
         None => {}
     }
@@ -131,11 +133,11 @@ async fn one(record: Record, worker: Arc<impl Worker>, shard: ShardId, end: Opti
         worked = work => worked?,
         told = tell(&record, worker.name(), shard, done.subscribe(), end.is_some()) => return told,
     }
-    // It is done, and to come no more.
+    // The worker has finished, and will not return.
     record.end_cursor(worker.name(), shard).await
 }
 
-/// Tells the cluster how far the worker is, until something speaks against it.
+/// Periodically saves the worker's cursor, until a non-retryable error occurs.
 async fn tell(
     record: &Record,
     worker: &str,
@@ -168,12 +170,13 @@ async fn tell(
     }
 }
 
-/// Has the cluster note that the worker begins here.
+/// Sets the worker's cursor to `from`, re-creating it if it is further ahead.
 async fn begin(record: &Record, worker: &str, shard: ShardId, from: u64) -> Result<(), RecordError> {
-    // A cursor never moves back. One beyond is another process's, or of before the worker lost what it had kept, as when its folder was deleted.
+    // A cursor never moves backwards. If it is ahead, either another process uses it, or the worker has lost its state,
+    // for example because its folder was deleted.
     let there = record.move_cursor(worker, shard, from).await?;
     if there > from {
-        // Who is still at work moves it meanwhile, if anything is said.
+        // If another process is running, it moves the cursor during this wait, provided that there are new entries.
         tokio::time::sleep(2 * TELLING).await;
         move_to(record, worker, shard, there).await?;
         record.end_cursor(worker, shard).await?;

@@ -16,24 +16,24 @@ use tokio_stream::wrappers::ReceiverStream;
 use crate::error::RecordError;
 use crate::link::{PAUSE, Record};
 
-/// How often a node is told how far the index is.
+/// How often the index's progress is reported to each node.
 const TELLING: Duration = Duration::from_secs(1);
 
-/// A node says something every second. One that is silent for so long is asked anew.
+/// A node sends a heartbeat every second. If it is silent for this long, the stream is reopened.
 const SILENCE: Duration = Duration::from_secs(5);
 
-/// How often nodes that are new are looked for.
+/// How often the list of nodes is refreshed.
 const LOOKING: Duration = Duration::from_secs(5);
 
-/// Answers that wait to be sent to a node.
+/// The maximum number of responses queued for one node.
 const ANSWERS: usize = 64;
 
-/// Answers the searches that nodes pass on.
+/// Handles the searches that nodes forward.
 pub trait SearchHandler: Send + Sync + 'static {
-    /// All entries until then can be found, microseconds UTC; 0 while that is not known.
+    /// Returns the time up to which all entries are searchable, in Unix microseconds, or 0 if it is unknown.
     fn searched_us(&self) -> i64;
 
-    /// What a person searches for, in what the person may see. `looking`: as an auditor, in scope.
+    /// Runs a search over the messages that the user may see, or with `audit_access` over an auditor's scopes.
     fn answer(
         &self,
         person: PersonId,
@@ -42,10 +42,10 @@ pub trait SearchHandler: Send + Sync + 'static {
     ) -> impl Future<Output = Result<wire::Found, Status>> + Send;
 }
 
-/// Answers searches that any node passes on, under this name, until it is dropped.
+/// Handles searches from all nodes under the name `worker`, until the future is dropped.
 ///
 /// # Errors
-/// The certificate is refused.
+/// Fails if the certificate is refused.
 pub async fn answer_searches(
     record: &Record,
     worker: &str,
@@ -74,12 +74,12 @@ pub async fn answer_searches(
             Err(error) => return Err(error),
         }
         tokio::time::sleep(LOOKING).await;
-        // Those that were aborted.
+        // Reap the aborted tasks.
         while tasks.try_join_next().is_some() {}
     }
 }
 
-/// Offers to one node, again and again.
+/// Serves one node's searches, and reconnects after each failure.
 async fn offer(record: Record, address: String, worker: String, answerer: Arc<impl SearchHandler>) {
     loop {
         if let Err(why) = offer_once(&record, &address, &worker, &answerer).await {
@@ -136,7 +136,7 @@ async fn answer(
     let Ok(person) = id_of_bytes("person", &question.person) else { return };
     let within = Duration::from_millis(question.deadline_ms.into());
     let found = timeout(within, answerer.answer(person, question.search.unwrap_or_default(), question.looking)).await;
-    // Whoever asked does not wait any more.
+    // The search timed out, so its caller is no longer waiting.
     let Ok(found) = found else { return };
     let answer = Some(found.map_or_else(Answer::Refused, Answer::Found));
     let answer = wire::AnswerSearchesRequest { id: question.id, answer, ..wire::AnswerSearchesRequest::default() };

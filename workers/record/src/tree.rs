@@ -1,4 +1,4 @@
-//! Fetches the signed checkpoints of records, and the hashes of their Merkle trees.
+//! Fetches the signed checkpoints of audit logs, and the hashes of their Merkle trees.
 
 use hansard_domain::ShardId;
 use hansard_domain::tree::Hash;
@@ -8,25 +8,25 @@ use hansard_proto::convert::bytes;
 use crate::error::RecordError;
 use crate::link::Record;
 
-/// Runs, and hashes, that a node answers at once.
+/// The maximum numbers of runs and of hashes in one request.
 const MOST: (usize, usize) = (1_024, 65_536);
 
-/// Consecutive complete subtrees of one height: each has 2^`height` entries.
+/// A run of consecutive complete subtrees of the same height. Each subtree covers 2^`height` entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Run {
-    /// Levels above the leaves.
+    /// The number of levels above the leaves.
     pub height: u32,
-    /// The place of the first among all of this height.
+    /// The index of the first subtree among all subtrees of this height.
     pub first: u64,
-    /// How many: at most 65,536.
+    /// The number of subtrees, at most 65,536.
     pub count: u32,
 }
 
 impl Record {
-    /// The newest checkpoint of a record, which its voters have signed; none if there is none yet.
+    /// Returns a shard's newest checkpoint, signed by its voters, or `None` if it has none yet.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn checkpoint(&self, shard: ShardId) -> Result<Option<String>, RecordError> {
         let request = wire::ReadCheckpointRequest { shard: bytes(shard) };
         let told = self.shared.at_leader(shard, |mut client| {
@@ -39,10 +39,10 @@ impl Record {
         Ok(Some(told.await?).filter(|note| !note.is_empty()))
     }
 
-    /// The hashes of all these subtrees, one behind the other. The record must have them.
+    /// Returns the hashes of the subtrees in `runs`, in order. The audit log must already contain these subtrees.
     ///
     /// # Errors
-    /// As [`Record::shards`].
+    /// See [`Record::shards`].
     pub async fn tree(&self, shard: ShardId, runs: &[Run]) -> Result<Vec<Hash>, RecordError> {
         let (mut hashes, mut rest) = (Vec::new(), runs);
         while !rest.is_empty() {
@@ -68,7 +68,7 @@ impl Record {
             async move {
                 let told = client.read_tree(request).await?.into_inner().hashes.concat();
                 let (hashes, _) = told.as_chunks();
-                // Who has not come so far yet is no better than one who does not lead.
+                // If the node is too far behind to have all hashes, retry as if it were not the leader.
                 Ok(if hashes.len() == wanted { Ok(hashes.to_vec()) } else { Err(0) })
             }
         });
