@@ -10,13 +10,13 @@ use hansard_runtime::{Clock, Metrics};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
 
-/// How often ages are told anew.
+/// How often the gauges are updated.
 const TELLING: Duration = Duration::from_secs(5);
 
-/// When a message came, and its place in the record.
+/// Identifies a waiting message by its time, shard and audit log index.
 pub(crate) type Waiting = (i64, ShardId, u64);
 
-/// The metrics of the scan worker. Clones count together.
+/// The metrics of the scan worker. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub struct Counters {
     waiting: Gauge,
@@ -33,12 +33,11 @@ pub struct Counters {
 struct State {
     messages: BTreeSet<Waiting>,
     signatures_us: Option<i64>,
-    /// Since when nothing can be scanned.
+    /// When the scanner became unavailable, if it is.
     away_us: Option<i64>,
 }
 
 impl Counters {
-    /// Shows them.
     pub fn register(&self, metrics: &Metrics) {
         metrics.register(|registry| {
             let gauges = [
@@ -61,17 +60,17 @@ impl Counters {
         });
     }
 
-    /// A message has files that wait.
+    /// Records that a message has files waiting for a scan.
     pub(crate) fn waits(&self, message: Waiting) {
         self.with(|state| state.messages.insert(message));
     }
 
-    /// All files of a message are judged.
+    /// Records that all files of a message have a verdict.
     pub(crate) fn is_done(&self, message: &Waiting) {
         self.with(|state| state.messages.remove(message));
     }
 
-    /// A file was judged.
+    /// Counts a verdict.
     pub(crate) fn judged(&self, state: FileState) {
         match state {
             FileState::Clean => self.clean.inc(),
@@ -81,7 +80,7 @@ impl Counters {
         };
     }
 
-    /// Whether files can be scanned now, and if so, of when the signatures are.
+    /// Records the date of the scanner's signatures, or with `None` that the scanner is unavailable.
     pub(crate) fn scanner(&self, signatures_us: Option<i64>, now_us: i64) {
         self.with(|state| match signatures_us {
             Some(_) => (state.signatures_us, state.away_us) = (signatures_us, None),
@@ -89,7 +88,7 @@ impl Counters {
         });
     }
 
-    /// Tells ages, for ever.
+    /// Updates the gauges periodically. Never returns.
     pub(crate) async fn tell(&self, clock: &dyn Clock) -> Infallible {
         loop {
             let now_us = clock.now_us();

@@ -17,43 +17,44 @@ use tokio::time::sleep;
 use crate::counters::Counters;
 use crate::scanner_health::{ScannerHealth, is_scanners};
 
-/// Files that are scanned at the same time, and how many of them may be large: small ones find a place beside these.
+/// The maximum number of concurrent scans. Only some may be of large files, so that small files always get a slot.
 const AT_A_TIME: u32 = 4;
 const LARGE_ONES: usize = 2;
-/// Bytes of a small file at most.
+/// The maximum size of a file that counts as small.
 const SMALL: u64 = 4 << 20;
 
-/// A file at which the scanner has failed so often is scanned with no other beside it: it may be the one that brings the scanner down.
+/// After this many scanner failures, a file is scanned with no other scan running, since it may be what crashes the
+/// scanner.
 const ALONE: u32 = 3;
-/// And after so many failures it counts as one that can't be scanned.
+/// After this many scanner failures, a file is recorded as unscannable.
 const FAILURES: u32 = 8;
-/// The longest pause between two tries.
+/// The maximum delay between attempts.
 const PAUSE: Duration = Duration::from_secs(60);
 
 const DAMAGED: &str = "the stored file is damaged";
 
-/// A file that somebody has sent.
+/// A file attached to a message.
 #[derive(Clone, Debug)]
 pub(crate) struct SentFile {
     shard: ShardId,
     room: RoomId,
     seq: u64,
-    /// Its place in the message, from 1 on.
+    /// The file's position in the message, starting at 1.
     place: usize,
     file: File,
 }
 
-/// The files of an entry.
+/// Returns the files attached to an entry's message.
 pub(crate) fn files_of(entry: &RecordEntry) -> Vec<SentFile> {
     let header = &entry.header;
     let (Some(room), Some(seq), true) = (header.room, header.seq, header.kind.is_message()) else { return Vec::new() };
-    // What was erased has none any more.
+    // An erased message has no content, and therefore no files.
     let content = entry.content().and_then(|content| hansard_domain::Content::decode(&content).ok());
     let files = content.map(|content| content.attached()).unwrap_or_default();
     files.into_iter().zip(1..).map(|(file, place)| SentFile { shard: header.shard, room, seq, place, file }).collect()
 }
 
-/// Has files scanned, and records the verdicts.
+/// Scans files, and records the verdicts.
 pub(crate) struct FileScanner {
     pub(crate) name: String,
     pub(crate) record: Record,
@@ -70,10 +71,10 @@ impl FileScanner {
         Self { name, record, health, counters, files, slots, large }
     }
 
-    /// Judges a file, and comes back when its verdict is recorded, or the file is gone.
+    /// Scans a file, and returns once its verdict is recorded or its message is erased.
     ///
     /// # Errors
-    /// What no waiting mends.
+    /// Fails on errors that a retry cannot fix.
     pub(crate) async fn scan_and_record(&self, sent: &SentFile) -> Result<(), RecordError> {
         let (mut failures, mut tries) = (0, 0);
         let (basis, state, found) = loop {
@@ -125,9 +126,9 @@ impl FileScanner {
         }
     }
 
-    /// Waits for a place among those that are scanned.
+    /// Waits for a scan slot, or for all slots if `exclusive`.
     async fn turn(&self, bytes: u64, alone: bool) -> [Option<SemaphorePermit<'_>>; 2] {
-        // Neither is ever closed.
+        // Neither semaphore is ever closed.
         let large = if bytes > SMALL { self.large.acquire().await.ok() } else { None };
         [large, self.slots.acquire_many(if alone { AT_A_TIME } else { 1 }).await.ok()]
     }
@@ -140,10 +141,10 @@ impl FileScanner {
     }
 }
 
-/// Why a file will never be read, if that is so: a store that is away comes back.
+/// Returns the reason if the file is permanently unreadable. An unavailable store does not count, since it may recover.
 fn lost(error: &ScanError) -> Option<&'static str> {
     let ScanError::Content(error) = error else { return None };
-    // It has another size than its message says.
+    // The file's size differs from the size in its message.
     if error.kind() == io::ErrorKind::InvalidData {
         return Some(DAMAGED);
     }
@@ -154,7 +155,7 @@ fn lost(error: &ScanError) -> Option<&'static str> {
     }
 }
 
-/// A file in the clear, as it is read.
+/// A stream of a file's decrypted content.
 struct FileContent(Pin<Box<dyn Stream<Item = Result<Bytes, FilesError>> + Send>>);
 
 impl Content for FileContent {

@@ -1,13 +1,14 @@
-//! The worker that scans each attachment for viruses and records the verdict. A file cannot be opened before that.
+//! The worker that scans each attachment for viruses and records the verdict. A file cannot be opened before it has a
+//! verdict.
 //!
-//! | module | does |
+//! | module | purpose |
 //! |---|---|
 //! | `scanner_health` | repeats the scanner's self-test; nothing is scanned while it fails |
-//! | `new_messages` | follows the record and scans each message's files; its cursor stays at the first that waits |
+//! | `new_messages` | follows the audit log and scans new files; its cursor stays at the first unscanned message |
 //! | `rescan` | scans the last week's files again when the scanner has new signatures |
 //! | `file_scanner` | scans one file and records the verdict, retrying when the scanner fails |
 //!
-//! A verdict becomes an entry only if it changes what is known of a file. So it is safe to scan a file any number of
+//! A verdict becomes an entry only if it changes the file's recorded state. So it is safe to scan a file any number of
 //! times: by two workers, after a restart, or with new signatures.
 
 mod counters;
@@ -36,7 +37,7 @@ pub struct Scan {
 }
 
 impl Scan {
-    /// Nothing is asked yet. `name`: that of its cursors.
+    /// Creates the worker without connecting to anything. The cluster stores its cursors under `name`.
     pub fn new(
         name: String,
         record: Record,
@@ -49,10 +50,10 @@ impl Scan {
         Self { file_scanner: Arc::new(FileScanner::new(name, record, files, health, counters)), clock }
     }
 
-    /// Has files scanned for ever. It can be dropped at any moment.
+    /// Scans files until an error occurs. The future can be dropped at any time.
     ///
     /// # Errors
-    /// What no waiting mends, as a certificate that is refused.
+    /// Fails on errors that a retry cannot fix, such as a refused certificate.
     pub async fn run(&self) -> Result<Infallible, RecordError> {
         tokio::select! {
             never = self.file_scanner.health.keep() => match never {},

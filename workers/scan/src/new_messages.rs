@@ -1,4 +1,4 @@
-//! Follows the record, and scans the files of each new message.
+//! Follows the audit log, and scans the files of each new message.
 
 use std::collections::{BTreeSet, HashSet};
 use std::convert::Infallible;
@@ -12,16 +12,16 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use crate::file_scanner::{FileScanner, SentFile, files_of};
 
-/// How often new shards are looked for.
+/// How often the list of shards is refreshed.
 const LOOKING: Duration = Duration::from_secs(30);
 
-/// A cursor is moved so often at most: each move is a command of its shard.
+/// The minimum interval between cursor updates, each of which is a command in the shard.
 const TELLING: Duration = Duration::from_secs(2);
 
-/// Messages of a shard whose files are under way. Beyond that its record is read on once some are judged.
+/// The maximum number of a shard's messages with scans in progress. At this limit, reading its audit log pauses.
 const UNDER_WAY: usize = 1_000;
 
-/// Follows all shards.
+/// Follows all room shards.
 pub(crate) async fn follow(file_scanner: &Arc<FileScanner>) -> Result<Infallible, RecordError> {
     let (mut known, mut shards) = (HashSet::from([ShardId::META]), JoinSet::new());
     loop {
@@ -41,7 +41,8 @@ pub(crate) async fn follow(file_scanner: &Arc<FileScanner>) -> Result<Infallible
     }
 }
 
-/// Follows one. The cursor stands at the first message that has a file without a verdict: whoever comes after this process begins there.
+/// Follows one shard. The cursor stays at the first message that has a file without a verdict, so the next process
+/// resumes there.
 async fn one(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallible, RecordError> {
     let mut next = file_scanner.record.cursor(&file_scanner.name, shard).await?.unwrap_or(0);
     let mut follow = file_scanner.record.follow(shard, next);
@@ -82,7 +83,7 @@ async fn one(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallibl
     }
 }
 
-/// Judges the files of a message; its index.
+/// Scans all files of a message, and returns the message's audit log index.
 async fn message_of(
     file_scanner: Arc<FileScanner>,
     files: Vec<SentFile>,

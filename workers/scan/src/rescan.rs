@@ -11,13 +11,13 @@ use tokio::time::sleep;
 
 use crate::file_scanner::{FileScanner, files_of};
 
-/// Files that are as old are judged again, microseconds.
+/// The maximum age of the files that are rescanned.
 const WEEK_US: i64 = 7 * 24 * 3_600 * 1_000_000;
 
-/// After nodes were out of reach.
+/// The delay before a rescan is retried after the nodes were unreachable.
 const AGAIN: Duration = Duration::from_secs(10);
 
-/// One round for each new set of signatures, one file at a time: new files go before.
+/// Runs one rescan for each new signature version. It scans one file at a time, to leave capacity for new files.
 pub(crate) async fn rounds(file_scanner: &FileScanner, clock: &dyn Clock) -> Result<Infallible, RecordError> {
     let mut done: Option<String> = None;
     loop {
@@ -50,7 +50,8 @@ async fn round(file_scanner: &FileScanner, since_us: i64) -> Result<(), RecordEr
     Ok(())
 }
 
-/// The first entry that is not older; times increase with the indexes.
+/// Returns the index of the first entry at or after `since_us`. Uses binary search, since times increase with the
+/// index.
 async fn first_since(record: &Record, shard: ShardId, end: u64, since_us: i64) -> Result<u64, RecordError> {
     let (mut low, mut high) = (0, end);
     while low < high {

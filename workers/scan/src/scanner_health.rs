@@ -11,29 +11,29 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::counters::Counters;
 
-/// How often it is looked whether the signatures have changed.
+/// How often the scanner is polled for new signatures.
 const LOOKING: Duration = Duration::from_secs(10);
 
-/// How often the scanner proves itself anew: somebody may have changed its configuration.
+/// How often the self-test is repeated, since the scanner's configuration may have changed.
 const PROVING: Duration = Duration::from_secs(3_600);
 
-/// Between two tries with a scanner that is away; one that failed its proof has as long to be mended.
+/// The retry delay while the scanner is unreachable. After a failed self-test, the longer delay below applies.
 const AGAIN: Duration = Duration::from_secs(1);
 const MENDING: Duration = Duration::from_secs(30);
 
-/// The signatures that a scanner uses, and since when, as far as is known.
+/// The signatures that a scanner uses, and their date or else the time when they were first seen.
 #[derive(Clone, Debug)]
 pub(crate) struct SignatureState {
     pub(crate) signatures: Signatures,
     pub(crate) since_us: i64,
 }
 
-/// A scanner, and whether it may be used now.
+/// A scanner, and whether it is currently usable.
 pub(crate) struct ScannerHealth {
     pub(crate) scanner: Scanner,
     clock: Arc<dyn Clock>,
     counters: Counters,
-    /// None while nothing may be scanned.
+    /// `None` while the scanner must not be used.
     basis: watch::Sender<Option<SignatureState>>,
     doubted: Notify,
 }
@@ -43,12 +43,12 @@ impl ScannerHealth {
         Self { scanner, clock, counters, basis: watch::Sender::new(None), doubted: Notify::new() }
     }
 
-    /// By what files are judged now; waits until they can be.
+    /// Waits until the scanner is usable, and returns its current signatures.
     pub(crate) async fn basis(&self) -> SignatureState {
         self.other_than(None).await
     }
 
-    /// The same, but of another version than this one.
+    /// Waits until the scanner is usable with a signature version other than `version`, and returns its signatures.
     pub(crate) async fn other_than(&self, version: Option<&str>) -> SignatureState {
         let mut basis = self.basis.subscribe();
         loop {
@@ -57,18 +57,18 @@ impl ScannerHealth {
             {
                 return basis.clone();
             }
-            // The sender is our own.
+            // This cannot fail, because `self` owns the sender.
             let _ = basis.changed().await;
         }
     }
 
-    /// A scan has failed: the scanner is to prove itself before the next one.
+    /// Reports a failed scan. The scanner must pass the self-test again before the next scan.
     pub(crate) fn doubt(&self) {
         self.set(None);
         self.doubted.notify_one();
     }
 
-    /// Keeps the proof fresh, for ever.
+    /// Polls the scanner, and repeats the self-test when needed. Never returns.
     pub(crate) async fn keep(&self) -> Infallible {
         let (mut proved, mut said): (Option<Instant>, _) = (None, String::new());
         loop {
@@ -83,7 +83,7 @@ impl ScannerHealth {
                     proved = None;
                     self.set(None);
                     let told = error.to_string();
-                    // Once, not with every try.
+                    // Log each distinct error once, instead of on every attempt.
                     if told != said {
                         tracing::error!(error = told, "file scanning is unavailable; new files stay blocked");
                         said = told;
@@ -93,7 +93,7 @@ impl ScannerHealth {
             };
             if timeout(pause, self.doubted.notified()).await.is_ok() {
                 proved = None;
-                // Whoever fails at each file is not to do nothing else than prove itself.
+                // Pause, so that a scanner that fails on every file is not self-tested in a tight loop.
                 sleep(AGAIN).await;
             }
         }
@@ -123,7 +123,7 @@ impl ScannerHealth {
     }
 }
 
-/// Whether the scanner is at fault, and not the file.
+/// Returns whether the error comes from the scanner, and not from reading the file.
 pub(crate) fn is_scanners(error: &ScanError) -> bool {
     matches!(error, ScanError::Unavailable { .. })
 }
