@@ -1,5 +1,5 @@
-//! What the index itself costs: `cargo run --release -p hansard-search --example index_cost [MESSAGES] [FOLDER]`. It makes messages up, takes
-//! them in, and searches for them; neither nodes nor a network are in the way.
+//! Benchmarks the index: `cargo run --release -p hansard-search --example index_cost [MESSAGES] [FOLDER]`. It generates
+//! messages, indexes them and searches them, without nodes or a network.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use hansard_search::{Audience, Index, SearchQuery};
 const SHARDS: u64 = 12;
 const ROOMS: u64 = 2_000;
 const PEOPLE: u64 = 500;
-/// Words that there are; how often one is said goes down with its number.
+/// The size of the vocabulary. A word's frequency falls with its rank.
 const WORDS: f64 = 100_000.0;
 
 /// SplitMix64.
@@ -34,14 +34,14 @@ impl Dice {
     }
 }
 
-/// A word as long as words are, made of its number.
+/// Generates a word of realistic length from its rank.
 fn word(rank: u32) -> String {
     let mut dice = Dice(u64::from(rank));
     let length = 2 + f64::from(rank).ln() as u64 / 2 + dice.next() % 5;
     (0..length).map(|_| char::from(b'a' + (dice.next() % 26) as u8)).collect()
 }
 
-/// An id for a number.
+/// Derives a pseudo-random id from a number.
 fn id(kind: u64, number: u64) -> [u8; 16] {
     let mut dice = Dice(kind << 32 | number);
     let mut id = [0; 16];
@@ -50,7 +50,8 @@ fn id(kind: u64, number: u64) -> [u8; 16] {
     id
 }
 
-/// Four of five are words, the others Han letters; each some 80 characters.
+/// Generates a message text of about 80 characters. Four in five texts consist of words, and the rest of Han
+/// characters.
 fn text(number: u64, words: &[String]) -> String {
     let mut dice = Dice(number);
     if !number.is_multiple_of(5) {

@@ -1,5 +1,5 @@
-//! Maps an entry to a document of the index: its words and its position. Each version of a message has its own
-//! document; the record decides which one is current.
+//! Maps an entry to an index document, with its words and its position. Each version of a message has its own document,
+//! and the audit log decides which version is current.
 
 use hansard_domain::matching::forms;
 use hansard_domain::read::RecordEntry;
@@ -9,37 +9,36 @@ use tantivy::schema::{BytesOptions, Field, IndexRecordOption, NumericOptions, Sc
 
 use crate::tokenizer::have_same_words;
 
-/// The name by which the index finds how texts are cut.
+/// The name under which the tokenizer is registered.
 pub(crate) const CUTTER: &str = "hansard";
 
 /// Raise this when other entries or texts become searchable, so that existing indexes are rebuilt.
 pub(crate) const COVERAGE: u32 = 3;
 
-/// Names of the fields that are read by column.
+/// The names of the fast (columnar) fields.
 pub(crate) const ROOM: &str = "room";
 pub(crate) const SEQ: &str = "seq";
 pub(crate) const EDIT: &str = "edit";
 pub(crate) const TIME: &str = "time";
 
-/// The index's fields.
 #[derive(Clone, Copy)]
 pub(crate) struct Fields {
-    /// The words, with their places.
+    /// The words, with their positions.
     pub(crate) text: Field,
     /// The room's id.
     pub(crate) room: Field,
-    /// Who said it.
+    /// The sender's id.
     pub(crate) sender: Field,
-    /// Whom it mentions: people, groups, and the system for everybody.
+    /// The ids of the mentioned users and groups. The system's id stands for a mention of everyone.
     pub(crate) mention: Field,
     /// True if the message comes with a file, and absent otherwise.
     pub(crate) has_file: Field,
     /// The message's seq.
     pub(crate) seq: Field,
-    /// The seq of the edit that this text is from; none for the message's first text. A text that only auditors
+    /// The seq of the edit that this text is from; absent for the message's original text. A text that only auditors
     /// may find has its own seq here.
     pub(crate) edit: Field,
-    /// When the message was said, microseconds UTC.
+    /// When the message was sent, in Unix microseconds.
     pub(crate) time: Field,
 }
 
@@ -50,7 +49,7 @@ impl Fields {
             .set_fieldnorms(true)
             .set_index_option(IndexRecordOption::WithFreqsAndPositions);
         let (id, number) = (BytesOptions::default().set_indexed(), NumericOptions::default().set_fast());
-        // By these, messages are taken out.
+        // The seqs are indexed so that documents can be deleted by them.
         let seq = number.clone().set_indexed();
         let mut schema = Schema::builder();
         let fields = Self {
@@ -67,8 +66,8 @@ impl Fields {
     }
 }
 
-/// The seqs of entries whose texts are nowhere any more since this one: all that was erased or whose time was over. What was redacted or
-/// edited is still found for auditors; nobody else is shown it, as the record says who may see what.
+/// Returns the seqs whose texts this entry erases, by an erasure or by retention. Redacted and edited texts stay in the
+/// index for auditors. Other users never see them, because the audit log decides visibility.
 pub(crate) fn gone(entry: &RecordEntry) -> Vec<u64> {
     match entry.header.kind {
         Kind::Erased | Kind::Expired => {
@@ -79,10 +78,10 @@ pub(crate) fn gone(entry: &RecordEntry) -> Vec<u64> {
     }
 }
 
-/// What all versions of a message take from its first one.
+/// The properties that all versions of a message inherit from its original.
 #[derive(Clone, Copy)]
 pub(crate) struct Original {
-    /// When it was said, microseconds UTC.
+    /// When the message was sent, in Unix microseconds.
     pub(crate) time_us: i64,
     pub(crate) has_file: bool,
 }
@@ -90,11 +89,11 @@ pub(crate) struct Original {
 /// One version of a message, or another text that a user wrote in a room: a name, topic, reaction or reason.
 pub(crate) struct TextVersion {
     pub(crate) room: RoomId,
-    /// The message.
+    /// The message's seq.
     pub(crate) seq: u64,
-    /// The edit that it is from.
+    /// The seq of the edit that this text is from.
     pub(crate) edit: Option<u64>,
-    /// When the entry was made, microseconds UTC.
+    /// The entry's time, in Unix microseconds.
     pub(crate) time_us: i64,
     sender: PersonId,
     is_audit_only: bool,
@@ -102,7 +101,7 @@ pub(crate) struct TextVersion {
 }
 
 impl TextVersion {
-    /// What there is to find of an entry.
+    /// Extracts the searchable text of an entry, if it has any.
     pub(crate) fn of(entry: &RecordEntry) -> Option<Self> {
         let header = &entry.header;
         let (room, own) = (header.room?, header.seq?);
@@ -132,17 +131,17 @@ impl TextVersion {
         })
     }
 
-    /// Bytes of its text.
+    /// Returns the size of the text in bytes.
     pub(crate) fn weight(&self) -> usize {
         self.content.typed().map(str::len).sum()
     }
 
-    /// What its own entry tells.
+    /// Returns the properties from this version's own entry.
     pub(crate) fn as_original(&self) -> Original {
         Original { time_us: self.time_us, has_file: self.content.files.is_some() }
     }
 
-    /// As the index takes it.
+    /// Builds the index document.
     pub(crate) fn document(&self, fields: &Fields, original: Original) -> TantivyDocument {
         let mut document = TantivyDocument::new();
         for text in self.content.typed() {

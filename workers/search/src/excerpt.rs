@@ -1,25 +1,25 @@
-//! Cuts an excerpt from a text, around its matches.
+//! Extracts an excerpt around the matches in a text.
 
 use std::ops::Range;
 
 use hansard_proto::cluster::v1::Piece;
 
-/// Letters that are shown: some three lines.
+/// The maximum length of an excerpt in characters, about three lines.
 const LETTERS: usize = 240;
 
-/// Of these, before the first place.
+/// The number of characters shown before the first match.
 const BEFORE: usize = 60;
 
-/// What stands where something was left out.
+/// Marks omitted text.
 const CUT: &str = "…";
 
-/// Cuts a text into pieces, those that were looked for apart from others.
+/// Returns the excerpt as pieces, each of which is either a match or the text between matches.
 pub(crate) fn excerpt(text: &str, places: &[Range<usize>]) -> Vec<Piece> {
     let Some(first) = places.first() else { return Vec::new() };
     let whole = text.char_indices().nth(LETTERS).is_none();
     let from = match text[..first.start].char_indices().rev().nth(BEFORE) {
         Some((at, _)) if !whole => {
-            // Rather at a blank than within a word.
+            // Start after a space if possible, instead of inside a word.
             let before = &text[at..first.start];
             first.start - before.split_once(char::is_whitespace).map_or(before, |(_, rest)| rest).len()
         }
@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn long_texts_are_cut_around_the_first_place() {
+    fn long_text_is_trimmed_around_first_match() {
         assert_eq!(shown("all is well", "is"), "all [is] well");
         assert_eq!(shown("all is well", "bad"), "");
         let long = format!("{}needle{}", "héy ".repeat(5_000), "　草".repeat(5_000));

@@ -1,4 +1,4 @@
-//! Runs a query against the index, restricted to what the person who searches may see.
+//! Runs a query against the index, restricted to the messages that the searching user may see.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
@@ -17,15 +17,15 @@ use crate::error::SearchError;
 use crate::index::Index;
 use crate::query::SearchQuery;
 
-/// Rooms whose lists of messages are read before the words', bounded: of many rooms a look at each message found is cheaper.
+/// Up to this many rooms, the query itself filters by room. With more rooms, checking each hit is cheaper.
 const FEW_ROOMS: usize = 200;
 
-/// Makes a text's score depend on that text alone. If a word's rarity across all rooms counted, the order of hits and
-/// the page positions would reveal whether it occurs in rooms that the person may not read.
+/// Makes a text's score depend only on that text. If a word's rarity across all rooms counted, the order of hits and
+/// the page positions would reveal whether it occurs in rooms that the user may not read.
 struct UniformStatistics;
 
 impl Bm25StatisticsProvider for UniformStatistics {
-    /// Texts have some 16 words.
+    /// Gives an average length of 16 words per text.
     fn total_num_tokens(&self, _: Field) -> tantivy::Result<u64> {
         Ok(16_000_000)
     }
@@ -42,14 +42,14 @@ impl Bm25StatisticsProvider for UniformStatistics {
 /// The rooms that a search covers.
 #[derive(Clone, Debug)]
 pub enum Audience {
-    /// In these rooms, as far as each can be read.
+    /// These rooms, sorted by id, each with the seqs that are visible.
     Rooms(Arc<Vec<(RoomId, Sight)>>),
-    /// In all that is on the record.
+    /// The whole audit log.
     Everything,
 }
 
 impl Audience {
-    /// The rooms that somebody may read.
+    /// Creates an audience from the rooms that a user may read.
     pub fn of(mut rooms: Vec<(RoomId, Sight)>) -> Self {
         rooms.sort_unstable_by_key(|(room, _)| *room);
         Self::Rooms(Arc::new(rooms))
@@ -60,7 +60,7 @@ impl Audience {
 /// previous one ended.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SortKey {
-    /// How well it fits, as bits that are in order for numbers from 0 on; 0 where that does not matter.
+    /// The bits of the relevance score, which sort like the score because it is not negative. 0 when sorting by time.
     score: u32,
     time_us: i64,
     /// The first half of the room's id.
@@ -70,13 +70,13 @@ pub struct SortKey {
 }
 
 impl SortKey {
-    /// Its bytes.
+    /// Encodes the key for use in a page token.
     pub fn write(&self) -> Vec<u8> {
         let Self { score, time_us, room, text } = self;
         [&score.to_be_bytes()[..], &time_us.to_be_bytes(), &room.to_be_bytes(), &text.to_be_bytes()].concat()
     }
 
-    /// Reads what [`SortKey::write`] wrote.
+    /// Decodes the output of [`SortKey::write`].
     pub fn read(bytes: &[u8]) -> Option<Self> {
         let (score, rest) = bytes.split_first_chunk()?;
         let (time, rest) = rest.split_first_chunk()?;
@@ -87,25 +87,23 @@ impl SortKey {
     }
 }
 
-/// A text that matches the query. The record decides whether it is still the message's text, and whether it may be
+/// A text that matches the query. The audit log decides whether it is still the message's text, and whether it may be
 /// seen.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Hit {
-    /// Where it stands among others.
     pub place: SortKey,
-    /// The room.
     pub room: RoomId,
-    /// The message.
+    /// The message's seq.
     pub seq: u64,
-    /// The edit that the text is from; 0: it is the message's first.
+    /// The seq of the edit that the text is from, or 0 for the original text.
     pub edit: u64,
 }
 
 impl Index {
-    /// The first places of what is looked for, at most `limit`.
+    /// Returns up to `limit` hits, in descending order of their sort keys.
     ///
     /// # Errors
-    /// The index can't be read.
+    /// Fails if the index cannot be read.
     pub fn find(&self, wanted: &SearchQuery, audience: &Audience, limit: usize) -> Result<Vec<Hit>, SearchError> {
         let searcher = self.reader.searcher();
         let mut query = wanted.query(&self.fields);
@@ -129,7 +127,7 @@ impl Index {
         Ok(searcher.search_with_statistics_provider(&*query, &pick, &UniformStatistics)?)
     }
 
-    /// When a message was said, if it can be found.
+    /// Returns when a message was sent, or `None` if it is not searchable.
     pub(crate) fn said_at(&self, room: RoomId, seq: u64) -> Result<Option<i64>, SearchError> {
         let searcher = self.reader.searcher();
         let pick = HitCollector {
@@ -146,14 +144,14 @@ impl Index {
     }
 }
 
-/// The rooms of each file, in the order in which its column numbers them.
+/// Caches the room ids of each index segment, in the order of the room column's ordinals.
 #[derive(Default)]
 pub(crate) struct Rooms(Mutex<HashMap<SegmentId, Arc<Vec<RoomId>>>>);
 
 type RoomsBySegment = HashMap<SegmentId, Arc<Vec<RoomId>>>;
 
 impl Rooms {
-    /// Those of a searcher's files; others are forgotten.
+    /// Returns the rooms of a searcher's segments, and drops other segments from the cache.
     fn of(&self, searcher: &Searcher) -> tantivy::Result<RoomsBySegment> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut now = RoomsBySegment::new();
@@ -176,13 +174,13 @@ fn rooms_of(segment: &SegmentReader) -> tantivy::Result<Vec<RoomId>> {
     let Some(column) = segment.fast_fields().bytes(ROOM)? else { return Ok(Vec::new()) };
     let (mut rooms, mut ids) = (Vec::with_capacity(column.num_terms()), column.dictionary().stream()?);
     while ids.advance() {
-        // All keys are ids of rooms; another one would be nobody's.
+        // All keys are room ids. An invalid key becomes the default id, which matches no room.
         rooms.push(RoomId::from_slice(ids.key()).unwrap_or_default());
     }
     Ok(rooms)
 }
 
-/// Collects the first hits among what the person may see.
+/// Collects the top hits that the user may see.
 struct HitCollector {
     rooms: RoomsBySegment,
     audience: Audience,
@@ -197,7 +195,7 @@ struct HitCollector {
 /// Collects hits within one segment of the index.
 struct SegmentHitCollector {
     rooms: Arc<Vec<RoomId>>,
-    /// For each room of the file, the audience's number of it; none if nothing of it may be read.
+    /// Maps each room of the segment to its index in the audience, or to `None` if the room is not visible.
     seen: Option<Vec<Option<u32>>>,
     audience: Audience,
     room: Column<u64>,
@@ -210,7 +208,7 @@ struct SegmentHitCollector {
     is_audit: bool,
     after: Option<SortKey>,
     limit: usize,
-    /// The lowest of those that are kept comes first.
+    /// A min-heap of the best hits so far.
     first: BinaryHeap<Reverse<Hit>>,
 }
 
@@ -259,7 +257,7 @@ impl Collector for HitCollector {
     }
 }
 
-/// Both lists are in the order of ids.
+/// Returns the index in `visible` of each of `rooms`. Both lists must be sorted by room id.
 fn numbers(rooms: &[RoomId], seen: &[(RoomId, Sight)]) -> Vec<Option<u32>> {
     let mut at = 0;
     let number = |room: &RoomId| {
@@ -272,7 +270,8 @@ fn numbers(rooms: &[RoomId], seen: &[(RoomId, Sight)]) -> Vec<Option<u32>> {
 }
 
 impl SegmentHitCollector {
-    /// An edit's text is for those who may see both the edit and its message.
+    /// Returns whether the audience may see a text. An edit's text requires that both the edit and its message are
+    /// visible.
     fn in_sight(&self, room: usize, seq: u64, edit: impl FnOnce() -> u64) -> bool {
         let (Audience::Rooms(rooms), Some(seen)) = (&self.audience, &self.seen) else { return true };
         let Some(number) = seen.get(room).copied().flatten() else { return false };
@@ -288,7 +287,7 @@ impl SegmentCollector for SegmentHitCollector {
             return;
         };
         let score = if self.best_first { score.max(0.0).to_bits() } else { 0 };
-        // Most are too late, which their time shows.
+        // Most documents can be rejected by score and time, without reading other columns.
         let is_full = self.first.len() == self.limit;
         let last = self.first.peek().filter(|_| is_full).map(|Reverse(last)| last.place);
         if last.is_some_and(|last| (score, time_us) < (last.score, last.time_us))

@@ -1,5 +1,5 @@
-//! The directory of an index: what it contains, which cluster it belongs to, and whether it is intact. A damaged index
-//! is rebuilt from the record.
+//! Opens an index's directory, and checks that the index is intact and belongs to this cluster. A damaged index is
+//! rebuilt from the audit log.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
@@ -13,16 +13,16 @@ use crate::documents::{COVERAGE, CUTTER, Fields};
 use crate::error::SearchError;
 use crate::tokenizer::{VERSION, WordTokenizer};
 
-/// Held while a process uses the folder.
+/// The file that is locked while a process uses the folder.
 const LOCK: &str = "LOCK";
 
-/// Where the index itself is. All that is in there may be deleted.
+/// The subdirectory of the index itself. Its whole content may be deleted.
 const INDEX: &str = "index";
 
-/// The next entry of each shard's record that the index lacks.
+/// For each shard, the audit log index of the first entry that is not indexed.
 pub(crate) type NextIndexes = BTreeMap<ShardId, u64>;
 
-/// What stands in an index with its commits, so that both are written at once.
+/// Encodes the index's progress as a commit payload, so that it is stored atomically with the documents.
 pub(crate) fn payload(cluster: &str, next: &NextIndexes) -> String {
     let shards = next.iter().map(|(shard, next)| format!("\n{shard} {next}"));
     format!("{VERSION}.{COVERAGE} {cluster}{}", shards.collect::<String>())
@@ -44,7 +44,8 @@ fn read_payload(payload: &str, cluster: &str) -> Result<NextIndexes, String> {
     shards.lines().map(|line| shard(line).ok_or_else(|| format!("invalid index metadata {line:?}"))).collect()
 }
 
-/// An index that is whole, and up to where it goes. The lock is to be held as long as it is used.
+/// Opens the index, or creates an empty one if it is missing or unusable. Also returns its progress, and the lock file,
+/// which must be kept open while the index is used.
 pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, NextIndexes, File), SearchError> {
     let failed = |source| SearchError::Folder { folder: folder.to_owned(), source };
     fs::create_dir_all(folder).map_err(failed)?;
@@ -56,7 +57,7 @@ pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, Next
     }
     let path = folder.join(INDEX);
     if path.exists() {
-        // Tantivy panics at some files that are damaged.
+        // Tantivy panics on some damaged files.
         let found =
             catch_unwind(|| whole(&path, cluster)).unwrap_or_else(|_| Err("an index file is damaged".to_owned()));
         match found {
@@ -72,7 +73,7 @@ pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, Next
     Ok((with_words(index), NextIndexes::new(), lock))
 }
 
-/// Opens what is there. Every file is read once: what is damaged would end the process later.
+/// Opens an existing index. Every file's checksum is verified, because damage would otherwise stop the process later.
 fn whole(path: &Path, cluster: &str) -> Result<(tantivy::Index, NextIndexes), String> {
     let say = |error: tantivy::TantivyError| error.to_string();
     let directory = MmapDirectory::open(path).map_err(|error| error.to_string())?;
@@ -101,7 +102,7 @@ mod tests {
 
     // Promise search-is-safe.
     #[test]
-    fn what_is_not_of_this_cluster_and_these_rules_is_made_anew() {
+    fn foreign_outdated_or_damaged_index_is_rebuilt() {
         let next = NextIndexes::from([(ShardId::META, 7), (ShardId::from_bytes([9; 16]), 0)]);
         let text = payload("c1", &next);
         assert_eq!(read_payload(&text, "c1"), Ok(next));

@@ -1,5 +1,5 @@
-//! The index of all shards' records. It has one writer, so that its memory is bounded, and each commit stores how far
-//! the records are indexed.
+//! The index of all shards' audit logs. It has one writer, so that its memory is bounded, and each commit stores how
+//! far each audit log is indexed.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
@@ -21,34 +21,35 @@ use crate::folder::{self, NextIndexes};
 use crate::low_priority::with_low_priority;
 use crate::query::with_file;
 
-/// Memory for words that are not written yet, bytes. Merging takes some more.
+/// The writer's memory budget. Merges use additional memory.
 const HEAP: usize = 32 << 20;
 
-/// Bytes of texts that wait for a commit: the writer's queue is bounded by their number alone.
+/// The amount of uncommitted text that forces a commit. The writer's own queue limits only the number of documents.
 const WAITING_BYTES: usize = 32 << 20;
 
-/// How long a text waits for others before it can be found.
+/// How long a new text waits to be committed together with others.
 const SOON: Duration = Duration::from_millis(500);
 
-/// The same while the index has much to catch up with: each commit costs some syncs, and makes a file that must be merged.
+/// The commit delay while the index is catching up. Each commit costs several syncs, and creates a segment that must be
+/// merged.
 const LATER: Duration = Duration::from_secs(5);
 
-/// An index that lacks no more than this keeps up, microseconds.
+/// The maximum lag at which the index counts as caught up.
 const KEEPS_UP_US: i64 = 10_000_000;
 
-/// How often it is written down how far the index is, where there was nothing to find.
+/// How often progress is committed when the new entries have no searchable text.
 const NOTED: Duration = Duration::from_secs(60);
 
-/// The share of documents that were deleted above which a file is written anew at once.
+/// The share of deleted documents above which a segment is rewritten at once.
 const DELETED: f32 = 0.2;
 
-/// The words of what was erased are in no file any more after this time, and that of a merge: half a day.
+/// Segments that contain the words of erased texts are rewritten after at most this time.
 const FORGOTTEN: Duration = Duration::from_secs(12 * 3_600);
 
-/// A feed says after a second that there was nothing new, microseconds.
+/// The time without new entries after which a feed sends a heartbeat.
 const HEARTBEAT_US: i64 = 1_000_000;
 
-/// The full-text index of all shards' records.
+/// The full-text index of all shards' audit logs.
 pub struct Index {
     pub(crate) reader: IndexReader,
     pub(crate) fields: Fields,
@@ -60,35 +61,36 @@ pub struct Index {
     _lock: File,
 }
 
-/// How far it is. Whoever asks for that never waits for the writer, which holds the rest for seconds when it has much to do.
+/// The indexing progress. It has its own lock, because a busy writer can hold the lock on `State` for seconds.
 struct Progress {
-    /// Up to when each record was taken, microseconds UTC; 0 until something was heard of it.
+    /// The time up to which each shard's entries were added, in Unix microseconds. 0 until the shard's feed has
+    /// responded.
     taken_us: BTreeMap<ShardId, i64>,
-    /// The same, of what can be found.
+    /// The time up to which each shard's entries are committed and searchable.
     searched_us: BTreeMap<ShardId, i64>,
-    /// Something was taken that is not committed.
     waits: bool,
 }
 
 struct State {
     writer: IndexWriter,
     next: NextIndexes,
-    /// The messages that can't be looked up yet.
+    /// The originals of the uncommitted messages, which cannot be looked up in the index yet.
     originals: HashMap<(RoomId, u64), Original>,
     waiting_bytes: usize,
-    /// When the first thing came that is not committed.
+    /// When the oldest uncommitted change was made.
     waits_since: Option<Instant>,
     is_noted: bool,
     noted: Instant,
-    /// Since when words may be in the files that are to be forgotten.
+    /// The time of the oldest deletion whose words may still be in a segment.
     deleted_since: Option<Instant>,
 }
 
 impl Index {
-    /// Opens the index of a cluster in this folder; or begins a new one, if there is none that is whole and made by the same rules.
+    /// Opens a cluster's index in `folder`. Creates a new index if there is none, or if it is damaged or was built by
+    /// different rules.
     ///
     /// # Errors
-    /// Another process has the folder, or it can't be written.
+    /// Fails if another process uses the folder, or if the folder is not writable.
     pub fn open(folder: &Path, cluster: &str) -> Result<Self, SearchError> {
         let (index, next, lock) = folder::open(folder, cluster)?;
         let options = IndexWriterOptions::builder()
@@ -126,16 +128,16 @@ impl Index {
         self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The next entry of a record that it lacks.
+    /// Returns the index of the next entry to add from a shard, and starts tracking the shard's progress.
     pub fn next(&self, shard: ShardId) -> u64 {
         self.progress().taken_us.entry(shard).or_insert(0);
         self.lock().next.get(&shard).copied().unwrap_or(0)
     }
 
-    /// Takes the next entries of a record in. They can be found after a commit.
+    /// Adds the next entries of a shard. They become searchable after a commit.
     ///
     /// # Errors
-    /// It can't be written any more.
+    /// Fails if the index cannot be written.
     pub fn take(&self, shard: ShardId, entries: &[RecordEntry]) -> Result<(), SearchError> {
         let mut state = self.lock();
         for entry in entries {
@@ -165,12 +167,12 @@ impl Index {
         Ok(())
     }
 
-    /// A record has had nothing new for a second, as was heard now.
+    /// Records a heartbeat received at `now_us`, which means that the shard had no new entries for a second.
     pub(crate) fn is_at_the_end(&self, shard: ShardId, now_us: i64) {
         self.progress().take(shard, now_us - HEARTBEAT_US);
     }
 
-    /// An edit stands where its message does, and keeps its files.
+    /// Returns the properties of a text's original. An edit keeps the time and the files of its message.
     fn original_of(&self, state: &State, said: &TextVersion) -> Result<Original, SearchError> {
         if said.edit.is_none() {
             return Ok(said.as_original());
@@ -184,7 +186,7 @@ impl Index {
         Ok(Original { time_us: self.said_at(said.room, said.seq)?.unwrap_or(said.time_us), has_file })
     }
 
-    /// All versions of these messages, and the texts of these edits.
+    /// Returns a query for all versions of the messages with these seqs, and for the edits with these seqs.
     pub(crate) fn texts(&self, room: RoomId, seqs: &[u64]) -> BooleanQuery {
         let in_room =
             TermQuery::new(Term::from_field_bytes(self.fields.room, room.as_bytes()), IndexRecordOption::Basic);
@@ -202,16 +204,16 @@ impl Index {
         Ok(())
     }
 
-    /// Something is to be committed. To be called before the record counts as taken so far.
+    /// Marks the index as having uncommitted changes. Call this before advancing the shard's progress.
     fn waits(&self, state: &mut State) {
         state.waits_since.get_or_insert_with(Instant::now);
         self.progress().waits = true;
     }
 
-    /// Makes findable what waited long enough. To be called every now and then.
+    /// Commits if changes have waited long enough. Call this periodically.
     ///
     /// # Errors
-    /// It can't be written any more.
+    /// Fails if the index cannot be written.
     pub(crate) fn commit_if_due(&self, now_us: i64) -> Result<(), SearchError> {
         let mut state = self.lock();
         let keeps_up = self.progress().taken_us.values().all(|taken_us| now_us - taken_us < KEEPS_UP_US);
@@ -223,18 +225,18 @@ impl Index {
         Ok(())
     }
 
-    /// Makes all findable that was taken in.
+    /// Makes all added entries searchable.
     ///
     /// # Errors
-    /// It can't be written any more.
+    /// Fails if the index cannot be written.
     pub fn commit(&self) -> Result<(), SearchError> {
         self.commit_now(&mut self.lock())
     }
 
     fn commit_now(&self, state: &mut State) -> Result<(), SearchError> {
-        // A commit without a payload would take the one before away.
+        // Always set the payload, because a commit without one would clear the previous payload.
         let payload = folder::payload(&self.cluster, &state.next);
-        // Each commit begins a thread for what comes after it.
+        // Each commit starts a new indexing thread, which inherits the priority.
         with_low_priority(|| {
             let mut commit = state.writer.prepare_commit()?;
             commit.set_payload(&payload);
@@ -248,31 +250,31 @@ impl Index {
         Ok(())
     }
 
-    /// All entries until then can be found, microseconds UTC; 0 while that is not known.
+    /// Returns the time up to which all entries are searchable, in Unix microseconds, or 0 if it is unknown.
     pub fn searched_us(&self) -> i64 {
         let progress = self.progress();
         let all = progress.taken_us.keys().map(|shard| progress.searched_us.get(shard).copied().unwrap_or(0));
         all.min().unwrap_or(0)
     }
 
-    /// Writes files anew that may still have words of what was deleted, if it is time.
+    /// Purges the words of deleted documents if the oldest deletion is old enough.
     ///
     /// # Errors
-    /// It can't be written any more.
+    /// Fails if the index cannot be written.
     pub(crate) fn forget_if_due(&self) -> Result<(), SearchError> {
         let due = self.lock().deleted_since.is_some_and(|since| since.elapsed() >= FORGOTTEN);
         if due { self.forget_words() } else { Ok(()) }
     }
 
-    /// Writes all files anew that have words of what was deleted.
+    /// Rewrites all segments that have deleted documents, so that their words are removed from disk.
     ///
     /// # Errors
-    /// It can't be written any more.
+    /// Fails if the index cannot be written.
     pub fn forget_words(&self) -> Result<(), SearchError> {
         self.commit()?;
         self.lock().deleted_since = None;
         for segment in self.index.searchable_segment_metas()?.iter().filter(|segment| segment.has_deletes()) {
-            // One that is being merged with others is written anew by that.
+            // This fails if the segment is already being merged, which also rewrites it.
             let merged = self.lock().writer.merge(&[segment.id()]);
             if let Err(error) = merged.wait() {
                 tracing::debug!(%error, "search index segment is already being merged");
@@ -282,10 +284,10 @@ impl Index {
         self.collect()
     }
 
-    /// Merges everything to one file, as a measurement wants it.
+    /// Merges all segments into one, for benchmarks.
     ///
     /// # Errors
-    /// It can't be written any more.
+    /// Fails if the index cannot be written.
     pub fn merge_all(&self) -> Result<(), SearchError> {
         loop {
             let ids = self.index.searchable_segment_ids()?;
@@ -294,14 +296,14 @@ impl Index {
             }
             let merged = self.lock().writer.merge(&ids);
             match merged.wait() {
-                // The writer's own merges go on beside, and have taken some of these files.
+                // A background merge has taken some of these segments, so try again.
                 Err(TantivyError::InvalidArgument(_)) => {}
                 done => drop(done?),
             }
         }
     }
 
-    /// Deletes the files that nobody reads any more.
+    /// Deletes the files that are no longer in use.
     fn collect(&self) -> Result<(), SearchError> {
         self.reader.reload()?;
         let collected = self.lock().writer.garbage_collect_files();
@@ -310,21 +312,21 @@ impl Index {
     }
 }
 
-/// Since when words are to be forgotten of which that is not known.
+/// Returns a deletion time that makes a purge due at once, for use when the real time is unknown.
 fn overdue() -> Option<Instant> {
     let now = Instant::now();
     Some(now.checked_sub(FORGOTTEN).unwrap_or(now))
 }
 
 impl Progress {
-    /// A record was taken up to then.
+    /// Records that a shard's entries were added up to `time_us`.
     fn take(&mut self, shard: ShardId, time_us: i64) {
         let taken_us = self.taken_us.entry(shard).or_insert(0);
         *taken_us = (*taken_us).max(time_us);
         self.settle(self.waits);
     }
 
-    /// What was taken can be found, if nothing waits.
+    /// Sets whether there are uncommitted changes. If there are none, all added entries are searchable.
     fn settle(&mut self, waits: bool) {
         self.waits = waits;
         if !waits {

@@ -2,13 +2,14 @@
 
 use rustix::process::setpriority_process;
 
-/// Beside a thread that has not stepped back, one that has gets a quarter of a processor. It still keeps up with what people say.
+/// With this nice value, a thread gets about a quarter of a CPU when it competes with a normal thread. That is enough
+/// to keep up with new messages.
 const NICE: i32 = 5;
 
-/// Does something in a thread that gives way, as do all threads that begin there.
+/// Runs `work` in a low-priority thread. Threads that it spawns inherit the priority.
 pub(crate) fn with_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let work = || {
-        // Linux takes this as the thread's own. Who may not do it is as fast as before.
+        // On Linux, this affects only the calling thread. If it is not permitted, the priority stays unchanged.
         let _ = setpriority_process(None, NICE);
         work()
     };
@@ -22,7 +23,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn threads_that_begin_in_it_give_way_and_no_others() {
+    fn low_priority_is_inherited_but_spares_the_caller() {
         let here = || getpriority_process(None).unwrap();
         let before = here();
         assert_eq!(with_low_priority(|| std::thread::spawn(here).join().unwrap()), NICE.max(before));

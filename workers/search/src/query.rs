@@ -1,4 +1,4 @@
-//! A search request, in the form in which the index is queried.
+//! Converts a search request into a query on the index.
 
 use std::ops::Bound;
 
@@ -21,10 +21,10 @@ use crate::documents::Fields;
 use crate::find::SortKey;
 use crate::tokenizer::{Part, parts};
 
-/// Words of the index that the beginning of a phrase's last word may stand for, in one file.
+/// The maximum number of words, per segment, to which the prefix at the end of a phrase is expanded.
 const BEGINNINGS: u32 = 1_000;
 
-/// Words of which only the beginning is said, in one search: each reads all that begins so.
+/// The maximum number of prefix terms in one search. Each one reads all words with that prefix.
 const BEGUN: usize = 8;
 
 /// The conditions of a search. A message must meet all of them.
@@ -34,23 +34,24 @@ pub struct SearchQuery {
     pub(crate) senders: Vec<PersonId>,
     pub(crate) mentions: Vec<PersonId>,
     pub(crate) has_file: bool,
-    /// Said at this time or later, microseconds UTC.
+    /// The inclusive start of the time range, in Unix microseconds.
     pub(crate) from_us: i64,
-    /// Said before this time.
+    /// The exclusive end of the time range.
     pub(crate) until_us: i64,
     pub(crate) best_first: bool,
-    /// An auditor also finds scheduled texts, room names, topics, reactions and reasons.
+    /// Whether this is an auditor's search, which also finds scheduled texts, room names, topics, reactions and
+    /// reasons.
     pub(crate) is_audit: bool,
     pub(crate) limit: usize,
-    /// Where the page before ended.
+    /// The sort key at which the previous page ended.
     pub(crate) after: Option<SortKey>,
 }
 
 impl SearchQuery {
-    /// Reads what a router asks.
+    /// Parses a search request from a router.
     ///
     /// # Errors
-    /// What can't be read.
+    /// Fails if the page token or an id is invalid, or if there are too many prefix terms.
     pub fn read(search: &wire::Search) -> Result<Self, Status> {
         let people = |ids: &[bytes::Bytes]| ids.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>();
         let after = match &*search.after {
@@ -67,7 +68,7 @@ impl SearchQuery {
         };
         let mut phrases: Vec<Vec<Part>> = Vec::new();
         for phrase in search.phrases.iter().map(|phrase| parts(&without_invisible(phrase))) {
-            // Saying it again asks for nothing more.
+            // Skip duplicate phrases, which do not change the result.
             if !phrases.contains(&phrase) {
                 phrases.push(phrase);
             }
@@ -96,19 +97,19 @@ impl SearchQuery {
         })
     }
 
-    /// As the index takes it.
+    /// Builds the tantivy query.
     pub(crate) fn query(&self, fields: &Fields) -> Box<dyn Query> {
         let mut all: Vec<(Occur, Box<dyn Query>)> = Vec::new();
         let phrases: Vec<&Vec<Part>> = self.phrases.iter().filter(|parts| !parts.is_empty()).collect();
         if phrases.is_empty() && !self.phrases.is_empty() {
-            // Signs alone, by which nothing can be found: all messages would be no answer.
+            // The text has only punctuation, which is not indexed. Match nothing instead of everything.
             return Box::new(EmptyQuery);
         }
         all.extend(phrases.into_iter().map(|parts| (Occur::Must, phrase(fields.text, parts))));
         for (field, people) in [(fields.sender, &self.senders), (fields.mention, &self.mentions)] {
             if !people.is_empty() {
                 let ids = people.iter().map(|person| Term::from_field_bytes(field, person.as_bytes()));
-                // It says nothing of how well a message fits.
+                // Filters must not affect the relevance score.
                 all.push((Occur::Must, Box::new(ConstScoreQuery::new(Box::new(TermSetQuery::new(ids)), 0.0))));
             }
         }
@@ -123,7 +124,7 @@ impl SearchQuery {
     }
 }
 
-/// Finds the messages that come with a file.
+/// Returns a query for the messages that have a file.
 pub(crate) fn with_file(fields: &Fields) -> Box<dyn Query> {
     Box::new(TermQuery::new(Term::from_field_bool(fields.has_file, true), IndexRecordOption::Basic))
 }
@@ -134,7 +135,7 @@ fn phrase(text: Field, parts: &[Part]) -> Box<dyn Query> {
     match (terms.len(), is_beginning) {
         (1, false) => Box::new(TermQuery::new(terms.remove(0).1, IndexRecordOption::WithFreqs)),
         (1, true) => {
-            // No UTF-8 has this byte, so all that begins with the word is below it.
+            // The byte 0xff never occurs in UTF-8, so every word with this prefix sorts below `end`.
             let mut end = terms[0].1.clone();
             end.append_bytes(&[0xff]);
             Box::new(RangeQuery::new(Bound::Included(terms.remove(0).1), Bound::Excluded(end)))
@@ -143,7 +144,7 @@ fn phrase(text: Field, parts: &[Part]) -> Box<dyn Query> {
         (_, true) => {
             let mut query = PhrasePrefixQuery::new_with_offset(terms);
             query.set_max_expansions(BEGINNINGS);
-            // By itself it would count how rare its words are in all rooms.
+            // Without a constant score, this query would use the words' rarity across all rooms.
             Box::new(ConstScoreQuery::new(Box::new(query), 1.0))
         }
     }

@@ -1,4 +1,4 @@
-//! The search worker: indexes the record as it grows, and answers searches from the index.
+//! The search worker, which indexes the audit log as it grows, and answers searches from the index.
 
 use std::panic::AssertUnwindSafe;
 use std::path::Path;
@@ -17,10 +17,10 @@ use crate::error::SearchError;
 use crate::index::Index;
 use crate::service::SearchService;
 
-/// How often it is looked whether something waits long enough.
+/// How often the worker checks whether a commit is due.
 const LOOKING: Duration = Duration::from_millis(100);
 
-/// How often it is looked whether words are to be forgotten.
+/// How often the worker checks whether deleted words are due to be purged.
 const FORGETTING: Duration = Duration::from_secs(60);
 
 struct Indexer {
@@ -47,19 +47,21 @@ impl Worker for Indexer {
     }
 }
 
-/// Keeps an index of the record in a folder of its own, and answers searches by it, under this name, until it is dropped.
+/// Maintains an index of the audit log in `folder`, and answers searches as the worker `name`, until the future is
+/// dropped.
 ///
 /// # Errors
-/// The first that it can't go on with. What was done is kept, and another run goes on.
+/// Fails on the first unrecoverable error. Committed progress is kept, and the next run resumes from it.
 pub async fn run(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock>) -> Result<(), SearchError> {
-    // Tantivy panics at files that were damaged after they were opened.
+    // Tantivy panics on files that were damaged after they were opened.
     let run = AssertUnwindSafe(follow(record, name, folder, clock)).catch_unwind();
     run.await.unwrap_or(Err(SearchError::Damaged))
 }
 
 async fn follow(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock>) -> Result<(), SearchError> {
     let mut cluster = record.cluster().await?;
-    // An index of before a rescue may be beyond where a record goes on, so it is made anew like another cluster's.
+    // After a forced failover, the index may be ahead of the audit log. Adding the failover terms to the cluster id
+    // forces a rebuild.
     for term in record.rescued().await?.values() {
         cluster = format!("{cluster}+{term}");
     }

@@ -1,4 +1,4 @@
-//! Answers searches: the index supplies candidates, and the record decides which of them are shown.
+//! Answers searches: the index supplies candidates, and the audit log decides which of them are shown.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -22,29 +22,29 @@ use crate::index::Index;
 use crate::query::SearchQuery;
 use crate::tokenizer::places;
 
-/// Places that are looked at beyond those that are wanted: some are not shown any more.
+/// The number of extra candidates to fetch, because some may no longer be visible.
 const SPARE: usize = 10;
 
-/// How often the index is asked for one page. What is not full by then goes on with the next page.
+/// The maximum number of index queries for one page. If the page is still not full, the next page continues from there.
 const ROUNDS: usize = 10;
 
-/// Searches of the index at once: each reads as much memory as it can.
+/// The maximum number of concurrent index queries, each of which is limited by memory bandwidth.
 const AT_ONCE: usize = 2;
 
-/// How long a user's search waits for a shard: longer than an election takes.
+/// How long a user's search waits for a shard. This is longer than an election takes.
 const SHARD_TIMEOUT: Duration = Duration::from_millis(2_500);
-/// The same once a shard has timed out. A router waits 5 seconds for the whole search.
+/// The shorter timeout after one shard has timed out, because a router waits only 5 seconds for the whole search.
 const LATER_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// The shards that one search could not read.
 struct Unreachable {
     shards: BTreeSet<ShardId>,
-    /// An auditor's search fails instead, because its results count as complete.
+    /// Whether partial results are allowed. An auditor's search fails instead, because its results count as complete.
     is_allowed: bool,
 }
 
 impl Unreachable {
-    /// Runs one read for each shard, and joins the answers that arrive in time.
+    /// Runs one read for each shard, and joins the responses that arrive in time.
     async fn gather<T>(
         &mut self,
         reads: Vec<(ShardId, impl Future<Output = Result<Vec<T>, RecordError>>)>,
@@ -64,12 +64,12 @@ impl Unreachable {
     }
 }
 
-/// Answers searches from the index and the record.
+/// Answers searches from the index and the audit log.
 pub(crate) struct SearchService {
     pub(crate) record: Record,
     pub(crate) index: Arc<Index>,
     turns: Arc<Semaphore>,
-    /// The index could not be searched: it has to be opened anew, which finds out whether it is damaged.
+    /// Notified when a query fails. The index must then be reopened, which checks it for damage.
     pub(crate) fails: Notify,
 }
 
@@ -82,7 +82,7 @@ impl SearchService {
         let turn = self.turns.clone().acquire_owned().await.expect("it is never closed");
         let (index, wanted, audience) = (self.index.clone(), wanted.clone(), audience.clone());
         let search = move || {
-            // It goes on when nobody waits for it any more.
+            // The blocking task continues if the caller is cancelled, so it must own the permit.
             let _turn = turn;
             index.find(&wanted, &audience, limit)
         };
@@ -90,7 +90,8 @@ impl SearchService {
         found.inspect_err(|_| self.fails.notify_one())
     }
 
-    /// Those of the found messages that the person may see, by room and seq; for an auditor the entries with the very texts.
+    /// Reads the hits that the user may see, keyed by room and seq. For an auditor, reads the exact versions that
+    /// matched.
     async fn shown(
         &self,
         person: PersonId,
@@ -132,7 +133,7 @@ impl SearchHandler for SearchService {
         wanted.is_audit = looking.is_some();
         let rooms: Vec<RoomId> =
             search.rooms.iter().map(|room| id_of_bytes("rooms", room)).collect::<Result<_, _>>()?;
-        // Before the index is asked: what came in between is there as well, and more is not promised.
+        // Read this before querying, so that the query covers at least the entries up to this time.
         let searched_us = self.index.searched_us();
         let mut unreachable = Unreachable { shards: BTreeSet::new(), is_allowed: looking.is_none() };
         let all = self.record.room_shards().await.map_err(failed)?.into_iter();
@@ -149,12 +150,12 @@ impl SearchHandler for SearchService {
             let shown = self.shown(person, &shards, &found, looking, &mut unreachable).await?;
             for one in &found {
                 wanted.after = Some(one.place);
-                // The text that the person sees must be the one that was found. Auditors see each.
+                // The version that matched must be the one that the user sees now. Auditors see all versions.
                 let entry = shown.get(&(one.room, place(one, looking)));
                 let entry = entry.filter(|(entry, _)| looking.is_some() || entry.changed_by_seq == one.edit);
                 let Some((entry, state)) = entry else { continue };
                 if messages.len() == wanted.limit || weight >= MAX_FOUND_BYTES {
-                    // Only what can be shown makes another page: of what is hidden nothing is told.
+                    // Offer another page only if there is a further visible hit, so that hidden hits are not revealed.
                     wanted.after = last;
                     break 'rounds;
                 }
@@ -172,7 +173,7 @@ impl SearchHandler for SearchService {
     }
 }
 
-/// The seq by which a found text is asked for: the message's, or for an auditor that of the entry which has it.
+/// Returns the seq by which a hit is read: the message's, or for an auditor that of the entry with the matching text.
 fn place(found: &Hit, looking: Option<&wire::Looking>) -> u64 {
     if looking.is_some() && found.edit > 0 { found.edit } else { found.seq }
 }
@@ -184,7 +185,7 @@ fn message(room: RoomId, entry: &wire::Entry, state: u32, wanted: &SearchQuery) 
     wire::FoundMessage { room: bytes(room), entry: Some(entry.clone()), excerpt, state }
 }
 
-/// Another index may do better.
+/// Logs the error and returns a retryable status, since another search worker may succeed.
 fn failed(error: impl std::fmt::Display) -> Status {
     tracing::warn!(%error, "a search failed");
     let why = "the search failed; try again";

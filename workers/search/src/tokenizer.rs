@@ -7,22 +7,24 @@ use tantivy::tokenizer::{Token, TokenStream, Tokenizer};
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
-/// Of the rules here. An index that was made by others is made anew.
+/// The version of the tokenizer's rules. An index that was built with another version is rebuilt.
 pub(crate) const VERSION: u32 = 3;
 
-/// Letters of a word that count: the longest hash that people paste. What is longer is found by its beginning.
+/// The number of letters of a word that are indexed, which fits the longest hashes that users paste. A longer word is
+/// matched by this prefix.
 const LETTERS: usize = 64;
 
-/// What stands in the index.
+/// The kind of a search term.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Form {
-    /// A word of a script that has spaces, or a sign.
+    /// A word in a script that uses spaces, or a symbol.
     Word,
-    /// Two letters of one that has none.
+    /// Two adjacent letters in a script without spaces.
     Pair,
-    /// The last letter after such pairs: each letter begins something, so that it is found by itself too.
+    /// The last letter after a run of pairs. This makes every letter the start of a term, so that it can be found by
+    /// itself.
     Last,
-    /// A letter of such a script that stands alone.
+    /// A single letter of a script without spaces, with no such letter next to it.
     Alone,
 }
 
@@ -34,14 +36,14 @@ enum Class {
     Between,
 }
 
-/// The words of a text, one after the other.
+/// An iterator over the search terms of a text.
 pub(crate) struct WordIter<'a> {
     text: &'a str,
     at: usize,
     held: Option<PendingLetter>,
 }
 
-/// A letter without spaces around it, which waits for the next one.
+/// A letter of a script without spaces, which is held until the next letter is known.
 struct PendingLetter {
     letter: String,
     bytes: Range<usize>,
@@ -53,7 +55,7 @@ impl<'a> WordIter<'a> {
         Self { text, at: 0, held: None }
     }
 
-    /// Puts the next one into `word`, and says what it is and where it stands.
+    /// Writes the next term into `word`, and returns its kind and its byte range in the text.
     pub(crate) fn next(&mut self, word: &mut String) -> Option<(Form, Range<usize>)> {
         word.clear();
         while let Some((class, letter)) = self.letter() {
@@ -90,7 +92,7 @@ impl<'a> WordIter<'a> {
         Some((if last.is_first { Form::Alone } else { Form::Last }, last.bytes))
     }
 
-    /// Adds the letters of a word from its first one on; where it ends.
+    /// Appends the letters of the word that starts at `first`, and returns the word's end offset.
     fn rest_of_word(&mut self, first: Range<usize>, word: &mut String) -> usize {
         fold(&self.text[first], word);
         let mut letters = 1;
@@ -104,7 +106,7 @@ impl<'a> WordIter<'a> {
         self.at
     }
 
-    /// The next letter with the marks that belong to it.
+    /// Returns the class and byte range of the next letter, including its combining marks.
     fn letter(&self) -> Option<(Class, Range<usize>)> {
         let mut letters = self.text[self.at..].char_indices();
         let (_, base) = letters.next()?;
@@ -126,7 +128,7 @@ fn class(c: char) -> Class {
                 Class::Between
             }
         }
-        // Thai, Lao; Myanmar; Khmer; Hangul, kana, bopomofo and Han letters, those of half width included.
+        // Thai, Lao, Myanmar, Khmer, Hangul, kana, bopomofo and Han letters, including half-width forms.
         '\u{e00}'..='\u{eff}'
         | '\u{1000}'..='\u{109f}'
         | '\u{1100}'..='\u{11ff}'
@@ -144,7 +146,7 @@ fn class(c: char) -> Class {
             Class::Unspaced
         }
         _ if c.is_alphanumeric() => Class::Spaced,
-        // Arrows, clocks and stars lie apart from the blocks that hold most emoji.
+        // Arrows, clocks and stars are outside the blocks that hold most emoji.
         '\u{2190}'..='\u{21ff}'
         | '\u{2300}'..='\u{23ff}'
         | '\u{25a0}'..='\u{27bf}'
@@ -154,19 +156,20 @@ fn class(c: char) -> Class {
     }
 }
 
-/// What belongs to the letter before it: marks, the colour of a skin, and what joins or breaks letters without being seen.
+/// Returns whether `c` belongs to the preceding letter: a combining mark, a skin tone, a zero-width joiner or a soft
+/// hyphen.
 fn is_mark(c: char) -> bool {
     matches!(c, '\u{ad}' | '\u{200d}' | '\u{ff9e}' | '\u{ff9f}' | '\u{1f3fb}'..='\u{1f3ff}') || is_combining_mark(c)
 }
 
-/// Marks that people leave out: accents, and the vowels of Hebrew and Arabic.
+/// Returns whether `c` is a mark that users often omit, such as an accent or a Hebrew or Arabic vowel.
 fn is_left_out(c: char) -> bool {
     matches!(c,
         '\u{ad}' | '\u{300}'..='\u{36f}' | '\u{591}'..='\u{5c7}' | '\u{640}' | '\u{64b}'..='\u{65f}' | '\u{670}' | '\u{200d}'
         | '\u{fe00}'..='\u{fe0f}' | '\u{1f3fb}'..='\u{1f3ff}')
 }
 
-/// Adds a letter in the one form in which it is looked for.
+/// Appends a letter in its normalised form.
 fn fold(letter: &str, word: &mut String) {
     if let [byte] = letter.as_bytes() {
         word.push(byte.to_ascii_lowercase().into());
@@ -181,7 +184,7 @@ fn fold(letter: &str, word: &mut String) {
             'ø' => folded.push('o'),
             'ł' => folded.push('l'),
             'đ' => folded.push('d'),
-            // The capital of the Turkish ı is I, whose small letter is i elsewhere.
+            // The capital of the Turkish ı is I, whose lowercase form in other languages is i.
             'ı' => folded.push('i'),
             'ς' => folded.push('σ'),
             c => folded.push(c),
@@ -190,13 +193,13 @@ fn fold(letter: &str, word: &mut String) {
     word.extend(folded.nfc());
 }
 
-/// What a text that is looked for must meet, one after the other.
+/// One term of a search phrase.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Part {
-    /// Words after the first part.
+    /// The term's position, relative to the phrase's first term.
     pub(crate) offset: usize,
     pub(crate) word: String,
-    /// It is enough that a word begins so.
+    /// Whether the term matches any word that starts with it.
     pub(crate) is_beginning: bool,
 }
 
@@ -206,11 +209,12 @@ impl Part {
     }
 }
 
-/// Reads a phrase; nothing comes of one without any letter. A `*` at its end stands for the rest of a word.
+/// Splits a phrase into terms. The result is empty if the phrase has no letters. A trailing `*` makes the last term a
+/// prefix.
 pub(crate) fn parts(phrase: &str) -> Vec<Part> {
     let (mut words, mut word, mut parts, mut offset) = (WordIter::of(phrase), String::new(), Vec::new(), 0);
     while let Some((form, _)) = words.next(&mut word) {
-        // In the text that is searched, others may follow on the last letter.
+        // Skip the last letter of a run, because the run may be longer in the searched text.
         if form != Form::Last {
             parts.push(Part { offset, word: word.clone(), is_beginning: form == Form::Alone });
         }
@@ -236,7 +240,7 @@ pub(crate) fn have_same_words(left: &str, right: &str) -> bool {
     }
 }
 
-/// Where a text has what was looked for: ranges of bytes, ascending, apart from each other.
+/// Returns the byte ranges in `text` that match any of the phrases. The ranges are sorted and do not overlap.
 pub(crate) fn places(text: &str, wanted: &[Vec<Part>]) -> Vec<Range<usize>> {
     let (mut words, mut word, mut all) = (WordIter::of(text), String::new(), Vec::new());
     while let Some((_, bytes)) = words.next(&mut word) {
@@ -263,13 +267,13 @@ pub(crate) fn places(text: &str, wanted: &[Vec<Part>]) -> Vec<Range<usize>> {
     apart
 }
 
-/// The tokenizer in the form that tantivy needs.
+/// Adapts [`WordIter`] to tantivy's tokenizer interface.
 #[derive(Clone, Default)]
 pub(crate) struct WordTokenizer {
     token: Token,
 }
 
-/// See [`WordTokenizer`].
+/// The token stream of [`WordTokenizer`].
 pub(crate) struct WordStream<'a> {
     words: WordIter<'a>,
     token: &'a mut Token,
@@ -315,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_of_all_scripts_come_to_what_people_type() {
+    fn texts_in_all_scripts_give_normalised_terms() {
         for (text, wanted) in [
             ("Deploy FAILED, again!", "deploy failed again"),
             ("Café cafe\u{301} Øre Łódź Straße", "cafe cafe ore lodz strasse"),
@@ -352,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_found_is_shown_where_it_stands() {
+    fn match_ranges_cover_the_matched_words() {
         for (text, wanted, shown) in [
             ("The deploy failed. Deploy again", &["deploy"][..], "The [deploy] failed. [Deploy] again"),
             ("redeploy now, deploys", &["deploy*"], "redeploy now, [deploys]"),

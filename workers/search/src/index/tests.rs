@@ -19,7 +19,7 @@ const HR: RoomId = RoomId::from_bytes([0x20; 16]);
 const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
 const BOB: PersonId = PersonId::from_bytes([0xb2; 16]);
 
-/// A record as workers get it.
+/// An audit log, as a worker receives it.
 #[derive(Default)]
 struct Record {
     entries: Vec<RecordEntry>,
@@ -49,7 +49,7 @@ fn search(phrases: &[&str]) -> Search {
     Search { phrases: phrases.iter().map(|phrase| (*phrase).to_owned()).collect(), ..Search::default() }
 }
 
-/// Rooms by their first byte, with seqs.
+/// Returns the hits as pairs of the room id's first byte and the seq.
 fn find(index: &Index, audience: &Audience, search: &Search) -> Vec<(u8, u64)> {
     let wanted = SearchQuery::read(search).unwrap();
     let found = index.find(&wanted, audience, 100).unwrap();
@@ -58,7 +58,7 @@ fn find(index: &Index, audience: &Audience, search: &Search) -> Vec<(u8, u64)> {
 
 // Promise sent-when-due.
 #[test]
-fn a_scheduled_text_is_a_candidate_for_auditors_alone_until_it_is_erased() {
+fn only_auditors_find_scheduled_text_until_erased() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     record.add(Kind::Scheduled, OPS, ANN, &Content::text("merger"));
@@ -73,7 +73,7 @@ fn a_scheduled_text_is_a_candidate_for_auditors_alone_until_it_is_erased() {
 }
 
 #[test]
-fn a_message_has_its_file_after_an_edit_in_the_same_commit_or_a_later_one() {
+fn edited_message_still_matches_has_file() {
     let mut record = Record::default();
     record.add(Kind::Message, OPS, ANN, &Content { files: Some("a file".into()), ..Content::text("draft") });
     record.say(OPS, ANN, "draft");
@@ -94,7 +94,7 @@ fn a_message_has_its_file_after_an_edit_in_the_same_commit_or_a_later_one() {
 }
 
 #[test]
-fn words_phrases_people_and_dates_find_what_is_in_sight() {
+fn words_phrases_and_filters_match_visible_messages() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     record.say(OPS, ANN, "The deploy failed: root cause unknown");
@@ -103,7 +103,7 @@ fn words_phrases_people_and_dates_find_what_is_in_sight() {
     let told = Content { mentions: Some(ANN.to_string()), ..Content::text("Deploy again, Ann? 🚀") };
     record.add(Kind::Reply, OPS, BOB, &told);
     index.take(SHARD, &record.entries).unwrap();
-    assert!(find(&index, &whole(), &search(&["deploy"])).is_empty(), "nothing is there before a commit");
+    assert!(find(&index, &whole(), &search(&["deploy"])).is_empty(), "no hits before a commit");
     index.commit().unwrap();
 
     let all = |phrases: &[&str]| find(&index, &whole(), &search(phrases));
@@ -116,7 +116,7 @@ fn words_phrases_people_and_dates_find_what_is_in_sight() {
         (all(&["東京"]), all(&["京都"]), all(&["都"]), all(&["京東"])),
         (vec![(0x20, 1)], vec![(0x20, 1)], vec![(0x20, 1)], vec![])
     );
-    assert_eq!(all(&["?!"]), [], "signs find nothing, rather than everything");
+    assert_eq!(all(&["?!"]), [], "punctuation matches nothing");
     assert_eq!(all(&["?!", "deploy"]).len(), 2);
 
     let of = |search: Search| find(&index, &whole(), &search);
@@ -125,7 +125,7 @@ fn words_phrases_people_and_dates_find_what_is_in_sight() {
     assert_eq!(of(Search { from_us: 1_000, until_us: 3_000, ..Search::default() }), [(0x20, 1), (0x10, 2)]);
     assert_eq!(of(Search { best_first: true, ..search(&["cause"]) }).len(), 2);
 
-    // Bob came with the second message, and is not in the other room.
+    // Bob joined at the second message, and is not in the other room.
     let since = Sight::new(vec![Interval { from: 2, to: None }]);
     let bob = Audience::of(vec![(OPS, since)]);
     assert_eq!(find(&index, &bob, &Search { from_us: 1, ..Search::default() }), [(0x10, 3), (0x10, 2)]);
@@ -133,9 +133,9 @@ fn words_phrases_people_and_dates_find_what_is_in_sight() {
     assert_eq!(find(&index, &Audience::Everything, &search(&["deploy"])).len(), 2);
 }
 
-// Promise search-is-safe: A search misses nothing between its pages, whatever the index merges meanwhile.
+// Promise search-is-safe: A search misses no hit between its pages, even if the index merges segments meanwhile.
 #[test]
-fn pages_follow_each_other_without_a_hole_whatever_is_merged_between_them() {
+fn paging_misses_no_hit_across_merges() {
     let folder = tempfile::tempdir().unwrap();
     let index = Index::open(folder.path(), "c").unwrap();
     let mut record = Record::default();
@@ -164,9 +164,9 @@ fn pages_follow_each_other_without_a_hole_whatever_is_merged_between_them() {
     }
 }
 
-// Promise erased-is-gone: The words of what is erased leave the index's files.
+// Promise erased-is-gone: The words of erased texts are removed from the index's files.
 #[test]
-fn every_version_has_its_place_and_what_is_erased_leaves_the_files() {
+fn erasure_removes_all_versions_from_index_files() {
     let folder = tempfile::tempdir().unwrap();
     let mut record = Record::default();
     let index = Index::open(folder.path(), "c").unwrap();
@@ -179,7 +179,7 @@ fn every_version_has_its_place_and_what_is_erased_leaves_the_files() {
     index.commit().unwrap();
     let found = index.find(&SearchQuery::read(&search(&["marimba"])).unwrap(), &whole(), 9).unwrap();
     assert_eq!(found.iter().map(|found| (found.seq, found.edit)).collect::<Vec<_>>(), [(1, 3)]);
-    assert_eq!(find(&index, &whole(), &Search { from_us: 1_000, ..search(&["marimba"]) }), [], "it was said before");
+    assert_eq!(find(&index, &whole(), &Search { from_us: 1_000, ..search(&["marimba"]) }), [], "an edit keeps its time");
     let left = Audience::of(vec![(OPS, Sight::new(vec![Interval { from: 1, to: Some(2) }]))]);
     assert_eq!(find(&index, &left, &search(&["marimba"])), [], "it was edited after they had left");
     assert_eq!(find(&index, &left, &search(&["xylophone"])), [(0x10, 1)]);
@@ -212,9 +212,9 @@ fn every_version_has_its_place_and_what_is_erased_leaves_the_files() {
     index.forget_words().unwrap();
     let words =
         ["xylophone", "marimba", "cello", "oboe", "harp", "viola", "lute", "organ", "later"].map(|it| has(&index, it));
-    assert_eq!(words, [0, 0, 0, 0, 1, 0, 1, 1, 1], "of a redacted text auditors find the words");
+    assert_eq!(words, [0, 0, 0, 0, 1, 0, 1, 1, 1], "redacted words stay for auditors");
     assert_eq!(find(&index, &whole(), &search(&["later"])), [(0x10, 2)]);
-    // It goes on where it was.
+    // A reopened index resumes at the same position.
     drop(index);
     let index = Index::open(folder.path(), "c").unwrap();
     assert_eq!((index.next(SHARD), index.next(ShardId::META)), (12, 0));
@@ -222,12 +222,12 @@ fn every_version_has_its_place_and_what_is_erased_leaves_the_files() {
 }
 
 #[test]
-fn what_was_searched_is_told_once_it_can_be_found() {
+fn searched_time_advances_only_after_commit() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     assert_eq!((index.next(SHARD), index.next(ShardId::META), index.searched_us()), (0, 0, 0));
     index.is_at_the_end(ShardId::META, 9_000_000);
-    assert_eq!(index.searched_us(), 0, "of one record nothing was heard");
+    assert_eq!(index.searched_us(), 0, "one shard has not reported yet");
     index.is_at_the_end(SHARD, 7_000_000);
     assert_eq!(index.searched_us(), 6_000_000);
     record.say(OPS, ANN, "hello");
@@ -238,7 +238,7 @@ fn what_was_searched_is_told_once_it_can_be_found() {
     let until = Instant::now() + Duration::from_secs(30);
     while index.searched_us() == 6_000_000 {
         index.commit_if_due(9_500_000).unwrap();
-        assert!(Instant::now() < until, "what waits is committed soon");
+        assert!(Instant::now() < until, "pending entries are committed soon");
         std::thread::yield_now();
     }
     assert_eq!(index.searched_us(), 8_000_000);
@@ -246,7 +246,7 @@ fn what_was_searched_is_told_once_it_can_be_found() {
 }
 
 #[test]
-fn who_asks_how_far_it_is_does_not_wait_for_the_writer() {
+fn reading_progress_does_not_wait_for_the_writer() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     assert_eq!(index.next(SHARD), 0);
@@ -257,13 +257,13 @@ fn who_asks_how_far_it_is_does_not_wait_for_the_writer() {
     record.say(OPS, ANN, "said meanwhile");
     index.take(SHARD, &record.entries).unwrap();
     index.is_at_the_end(SHARD, 9_000_000);
-    assert_eq!(index.searched_us(), 4_000_000, "it waits for a commit");
+    assert_eq!(index.searched_us(), 4_000_000, "the new entry is uncommitted");
     index.commit().unwrap();
     assert_eq!(index.searched_us(), 8_000_000);
 }
 
 #[test]
-fn an_index_is_opened_whatever_happened_to_its_files() {
+fn index_opens_after_any_file_is_corrupted() {
     let folder = tempfile::tempdir().unwrap();
     let mut record = Record::default();
     record.say(OPS, ANN, "The deploy failed");
@@ -289,7 +289,7 @@ fn an_index_is_opened_whatever_happened_to_its_files() {
 
 // Promise erased-is-gone.
 #[test]
-fn only_auditors_find_names_topics_reactions_and_reasons_until_they_are_erased_or_expire() {
+fn only_auditors_find_names_topics_reactions_and_reasons() {
     let folder = tempfile::tempdir().unwrap();
     let (index, mut record) = (Index::open(folder.path(), "c").unwrap(), Record::default());
     let with = |value: &str| Content::of_named([(value, "merger")]).unwrap();
