@@ -11,7 +11,7 @@ import { hears, lateFrames, type People } from './people.ts';
 declare const axe: { run(): Promise<AxeResults> };
 
 export async function faultsOf(page: Page): Promise<string[]> {
-  // Names of people come a moment after their ids.
+  // User names load shortly after their ids.
   await page.waitForFunction(() =>
     [...document.querySelectorAll('.room-link')].every(link => link.textContent?.trim()),
   );
@@ -22,7 +22,7 @@ export async function faultsOf(page: Page): Promise<string[]> {
 }
 
 export function access(world: () => { cluster: Cluster; people: People }): void {
-  test('axe finds nothing serious on any page, light or dark', async () => {
+  test('axe finds no serious violations in the light or dark theme', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('access', ['alice', 'bob'], { topic: 'For all' });
     await cluster.say('bob', room, 'Some **text**, `code`\n\n```\nlines\n```');
@@ -65,7 +65,7 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
     assert.deepEqual(found, []);
   });
 
-  test('by keyboard alone one signs in, finds a room, reacts and replies, and a screen reader can follow', async () => {
+  test('sign-in, navigation, reactions and replies work by keyboard and screen reader', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('keyboard', ['carol', 'bob']);
     for (const text of ['first', 'second', 'see https://example.com']) await cluster.say('bob', room, text);
@@ -80,7 +80,7 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
     await isAt('button', 'Continue as carol');
     await press('Enter');
     await carol.locator(`.room-link[href="/rooms/${room}"]`).waitFor();
-    // The page goes on to one of her rooms by itself, which may be this one.
+    // The page automatically opens one of her rooms, possibly this one.
     await isAt('textarea');
     await press('Control+k');
     await isAt('[role=combobox]');
@@ -97,20 +97,20 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
     await isAt('.tools button');
     await press('ArrowRight', 'Enter');
     await carol.getByRole('button', { name: '✅ 1' }).waitFor();
-    assert.equal(await carol.locator('.reactions button').count(), 1, 'to come to the buttons presses none');
+    assert.equal(await carol.locator('.reactions button').count(), 1, 'focusing the toolbar activates no button');
     await press('End', 'Enter');
     await isAt('[role=menuitem]', 'Pin');
     await press('Escape', 'Escape');
     await isAt('.message', 'second');
 
-    // What stands in a message is reached, too.
+    // Controls inside a message are also reachable.
     await press('ArrowLeft');
     await isAt('.reactions button');
     await press('Escape', 'Enter');
     await isAt('.tools button');
     await press('End', 'ArrowLeft', 'Enter');
     await isAt('.thread textarea');
-    await carol.keyboard.type('by keyboard alone\n');
+    await carol.keyboard.type('by keyboard only\n');
     await carol.getByRole('button', { name: '1 reply' }).waitFor();
     await press('Escape');
     await isAt('.room-main .message', 'second');
@@ -125,7 +125,7 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
       /textbox "Message keyboard"/,
     ])
       assert.match(tree, line);
-    assert.equal(await carol.locator('main [aria-live]').innerText(), '', 'what was there is no news');
+    assert.equal(await carol.locator('main [aria-live]').innerText(), '', 'existing messages are not announced');
     await cluster.say('bob', room, '24. Dezember: **closed**');
     await carol.locator('[aria-live]', { hasText: 'bob: 24. Dezember: closed' }).waitFor();
     await carol.context().close();

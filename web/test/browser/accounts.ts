@@ -4,10 +4,10 @@ import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
 
 export function accounts(world: () => { cluster: Cluster; people: People }): void {
-  test('who is busy says until when, and whoever is about to write sees it', async () => {
+  test('a busy status and its message are shown in the user’s DM', async () => {
     const { cluster, people } = world();
     const bob = await people.sit('bob', { path: '/settings', router: 1 });
-    // Until the account is read, the page asks for nothing more than the status.
+    // Until the account has loaded, the menu only sets the status and does not ask for details.
     await bob.getByLabel('Time zone').waitFor();
     await bob.getByRole('button', { name: 'bob' }).click();
     await bob.getByRole('menuitemradio', { name: 'Busy' }).click();

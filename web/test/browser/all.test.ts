@@ -1,4 +1,4 @@
-// Everything that needs a browser shares one cluster and one browser: to start them takes longer than most tests.
+// All browser tests share one cluster and one browser, because starting them takes longer than most tests.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { access } from './access.ts';
@@ -31,7 +31,7 @@ import { webkit } from './webkit.ts';
 let cluster: Cluster;
 let people: People;
 const world = () => ({ cluster, people });
-/** Tests that need no particular place in the order. Each file exports one function, which declares them. */
+/** Tests that can run in any order. Each file exports one function that declares its tests. */
 const features = import.meta.glob<Record<string, (given: typeof world) => void>>('./features/*.ts', { eager: true });
 
 describe('in the browser', () => {
@@ -43,14 +43,14 @@ describe('in the browser', () => {
     await people?.browser.close();
     await cluster?.stop();
   });
-  describe('while all runs', { concurrency: 2 }, () => {
-    describe('out of sight', { concurrency: 1 }, () => {
+  describe('with a healthy cluster', { concurrency: 2 }, () => {
+    describe('background tests', { concurrency: 1 }, () => {
       firefox(world);
       webkit(world);
       lost(world);
       hidden(world);
     });
-    describe('before the eyes', { concurrency: 1 }, () => {
+    describe('foreground tests', { concurrency: 1 }, () => {
       pictures(world);
       talk(world);
       hands(world);
@@ -68,8 +68,8 @@ describe('in the browser', () => {
       load(world);
     });
   });
-  describe('under faults', () => faults(world));
-  describe('under rules', { concurrency: 1 }, () => {
+  describe('with process failures', () => faults(world));
+  describe('policy and compliance', { concurrency: 1 }, () => {
     record(world);
     erasure(world);
     contacts(world);
@@ -78,5 +78,5 @@ describe('in the browser', () => {
     reviews(world);
     notice(world);
   });
-  test('no page said that anything went wrong', () => assert.deepEqual(people.faults, []));
+  test('no page reported an error', () => assert.deepEqual(people.faults, []));
 });

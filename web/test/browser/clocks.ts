@@ -1,4 +1,4 @@
-// A page stays open over midnights, on computers whose clocks are wrong, in any time zone.
+// Tests pages that stay open past midnight, run with a wrong system clock, or use another time zone.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
@@ -7,7 +7,7 @@ import { hears, type People } from './people.ts';
 const HOUR_MS = 3_600_000;
 
 export function clocks(world: () => { cluster: Cluster; people: People }): void {
-  test('where the computer’s clock is days behind, today is today, and half an hour ends in half an hour', async () => {
+  test('dates and status expiry are correct when the local clock is days behind', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('clocks', ['cleo', 'bob']);
     const cleo = await people.sit('cleo', {
@@ -56,7 +56,7 @@ export function clocks(world: () => { cluster: Cluster; people: People }): void 
     await alice.context().close();
   });
 
-  test('a time zone stays chosen, whatever browsers call it', async () => {
+  test('the selected time zone is kept even if the browser uses an alias', async () => {
     const { cluster, people } = world();
     for (const timeZone of ['Asia/Kolkata', 'UTC']) {
       await cluster.call('cleo', 'PersonService/SetProfile', { name: 'Cleo', timeZone });

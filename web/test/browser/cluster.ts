@@ -1,4 +1,4 @@
-// A cluster of three nodes and two routers, as `hansard dev` runs it, and people who act without a browser.
+// Runs a cluster of three nodes and two routers with `hansard dev`, and makes API calls as test users.
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, watch } from 'node:fs';
@@ -16,7 +16,7 @@ const AT_ONCE = 40;
 
 interface Ready {
   routers: { name: string; ws: string }[];
-  /** Ids by name, of a cluster with offices. */
+  /** Room ids by name. Only present in a cluster with offices. */
   rooms?: Record<string, string>;
 }
 
@@ -33,14 +33,14 @@ export class Cluster {
     private readonly pages: Served[],
   ) {}
 
-  /** A new one, or the one whose data directory is given. */
+  /** Starts a cluster in `dataDir`, or in a new temporary directory. */
   static async start(given?: string, more: string[] = []): Promise<Cluster> {
     const folder = mkdtempSync(join(tmpdir(), 'hansard-web-'));
     const file = join(folder, 'ready.json');
     const data = given ?? join(folder, 'data');
     const options = ['dev', '--data', data, '--ready-file', file, '--exit-with-parent', ...more];
     const child = spawn(program, options, { stdio: ['pipe', 'ignore', 'inherit'] });
-    const ended = once(child, 'exit').then(() => Promise.reject(new Error('the cluster ended')));
+    const ended = once(child, 'exit').then(() => Promise.reject(new Error('the cluster exited')));
     ended.catch(() => undefined);
     await Promise.race([appears(folder, file), ended]);
     const ready = JSON.parse(readFileSync(file, 'utf8')) as Ready;
@@ -48,27 +48,27 @@ export class Cluster {
     return new Cluster(child, folder, data, ready, pages);
   }
 
-  /** The page's address at a router: 0 stands in Boston, 1 in Denver, and with offices 2 in Bangalore. */
+  /** Returns the web client's URL at a router: 0 is in Boston, 1 in Denver, and 2 (only with offices) in Bangalore. */
   address(router: 0 | 1 | 2): string {
     return this.pages[router]?.address ?? '';
   }
 
-  /** A router of its own for a company whose people sign in. */
+  /** Starts an extra router with a company's sign-in methods enabled. */
   company(name: string, settings: Record<string, string> = {}): Promise<Company> {
     return startCompany(join(this.data, 'dev/router1.toml'), name, settings);
   }
 
-  /** A further router that is as the first one, but for these flags. */
+  /** Starts an extra router with the first router's settings, overridden by `flags`. */
   routerWith(flags: Record<string, string>): Promise<Company> {
     return startRouter(join(this.data, 'dev/router1.toml'), flags);
   }
 
-  /** Its address for programs. */
+  /** Returns a router's base URL for API calls. */
   router(router: 0 | 1): string {
     return httpOf(this.ready.routers[router]?.ws ?? '');
   }
 
-  /** `kill` ends a process as a crash does, `restart` brings it back and waits until it is ready. */
+  /** `kill` simulates a crash of the named process. `restart` starts the process again and waits until it is ready. */
   command(act: 'kill' | 'restart', name: string): void {
     execFileSync(program, ['dev', act, name, '--data', this.data], { stdio: 'ignore' });
   }
@@ -78,13 +78,13 @@ export class Cluster {
     await promisify(execFile)(program, ['dev', 'wait', '--data', this.data]);
   }
 
-  /** With offices: isolates, reconnects or destroys an office. */
+  /** Isolates (`cut`), reconnects (`join`) or destroys (`burn`) an office. Requires a cluster with offices. */
   line(act: 'cut' | 'join' | 'burn', office: string): void {
     const quiet = act === 'cut' ? ['--quiet'] : [];
     execFileSync(program, ['dev', act, office, ...quiet, '--data', this.data], { stdio: 'ignore' });
   }
 
-  /** With offices: the id of a room that the cluster begins with. */
+  /** Returns the id of a predefined room. Requires a cluster with offices. */
   roomCalled(name: string): string {
     return this.ready.rooms?.[name] ?? '';
   }
@@ -101,14 +101,16 @@ export class Cluster {
     return token;
   }
 
-  /** From now on somebody is an operator, as alice is. */
+  /** Makes the user an operator, like alice, in all later calls and pages. */
   makeOperator(person: string): void {
     const options = ['--subject', person, '--role', 'operator', '--data', this.data];
     this.tokens.set(person, execFileSync(program, ['token', 'issue', ...options], { encoding: 'utf8' }).trim());
   }
 
-  /** Makes a call as somebody; what changes something gets a request id. On a machine that is full a router may say for a while that it can't
-   * answer now: it is asked again, with the same id. */
+  /**
+   * Calls an API method as the given user, adding a request id to writes. An overloaded router may return 503 for a
+   * while, so the call is retried with the same id.
+   */
   async call<Answer>(person: string, method: string, body: object = {}): Promise<Answer> {
     const isRead = /\/(Get|List|Find|Search)/.test(method);
     const asked = {
@@ -132,7 +134,7 @@ export class Cluster {
     return people[0]?.id ?? '';
   }
 
-  /** A room of the first of these people, with the others in it. */
+  /** Creates a room that the first user owns, invites the other users, and returns the room's id. */
   async room(name: string, people: string[], more: object = {}): Promise<string> {
     const [owner = '', ...others] = people;
     const body = { name, visibility: 'VISIBILITY_PUBLIC', ...more };
@@ -149,7 +151,7 @@ export class Cluster {
     return Number(commit.seq);
   }
 
-  /** Says numbered lines, many at once: their order is anybody's. */
+  /** Sends `count` numbered messages concurrently, so their order is arbitrary. */
   async fill(person: string, room: string, word: string, count: number): Promise<void> {
     for (let at = 0; at < count; at += AT_ONCE) {
       const length = Math.min(AT_ONCE, count - at);
@@ -162,25 +164,28 @@ export class Cluster {
     return (await this.call<{ events: EventJson[] }>(person, 'MessageService/ListHistory', body)).events;
   }
 
-  /** Waits until a word is found in a room: the index follows the record a moment later. */
+  /** Waits until a search finds the text in the room. The search index lags slightly behind the audit log. */
   async indexed(person: string, room: string, text: string): Promise<void> {
     const body = { text, rooms: [room] };
     while (!(await this.call<{ hits?: object[] }>(person, 'SearchService/SearchMessages', body)).hits?.length)
       await wait(AGAIN_MS);
   }
 
-  /** How many messages of a room somebody has not read. */
+  /** Returns the user's number of unread messages in the room. */
   async unread(person: string, room: string): Promise<number> {
     type Answer = { unread: { messages?: string }[] };
     const { unread } = await this.call<Answer>(person, 'MessageService/ListUnread', { rooms: [room] });
     return Number(unread[0]?.messages ?? 0);
   }
 
-  /** Waits until somebody has read all of a room: a page says so only once its list has come to rest. */
+  /**
+   * Waits until the user has no unread messages in the room. A page only sends its read mark once the list has stopped
+   * scrolling.
+   */
   async readToEnd(person: string, room: string): Promise<void> {
     const until = Date.now() + PATIENCE_MS;
     while ((await this.unread(person, room)) > 0) {
-      if (Date.now() > until) throw new Error(`${person} does not read ${room} to its end`);
+      if (Date.now() > until) throw new Error(`${person} still has unread messages in ${room}`);
       await wait(AGAIN_MS);
     }
   }
@@ -201,7 +206,10 @@ interface Served {
   close(): Promise<void>;
 }
 
-/** With FRESH=1 pages come from `dist` as it is now, and not from the program: nothing of Rust need be built for a look. */
+/**
+ * Returns the URL of the web client. With FRESH=1, a preview server serves the current `dist` instead of the copy in
+ * the binary, so no Rust build is needed.
+ */
 export async function pageOf(router: string): Promise<Served> {
   if (!process.env.FRESH) return { address: router, close: () => Promise.resolve() };
   const proxy = { '/v1': { target: router, ws: true } };

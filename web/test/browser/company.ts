@@ -1,5 +1,5 @@
-// A further router of the same cluster, where people of a company sign in: by passwords and passkeys of their own, or at a provider that
-// does not answer.
+// Starts extra routers for the test cluster. A sign-in router offers passwords, passkeys and an identity provider that
+// is always unavailable.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -9,7 +9,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { pageOf, program } from './cluster.ts';
 
 export interface Company {
-  /** The page's address. */
+  /** The web client's URL. */
   address: string;
   stop(): Promise<void>;
 }
@@ -20,7 +20,7 @@ export async function startCompany(
   more: Record<string, string> = {},
 ): Promise<Company> {
   const provider = createServer((_, answer) => answer.writeHead(503).end()).listen(0, '127.0.0.1');
-  // Where the router does not start, this alone must not keep the tests from ending.
+  // If the router fails to start, this server must not keep the test process alive.
   provider.unref();
   await once(provider, 'listening');
   const issuer = `http://127.0.0.1:${(provider.address() as AddressInfo).port}`;
@@ -44,7 +44,7 @@ export async function startCompany(
   };
 }
 
-/** A router by a file of settings, and these flags besides. */
+/** Starts a router from a settings file and additional flags. */
 export async function startRouter(settings: string, own: Record<string, string>): Promise<Company> {
   const ports = { 'grpc-listen': '127.0.0.1:0', 'ws-listen': '127.0.0.1:0', 'metrics-listen': '127.0.0.1:0' };
   const options = Object.entries({ config: settings, ...ports, ...own }).flatMap(([name, value]) => [
@@ -66,12 +66,12 @@ export async function startRouter(settings: string, own: Record<string, string>)
   };
 }
 
-/** Where a router serves: a line of its log says so. */
+/** Reads the router's listen addresses from its log. */
 async function saidBy(log: NodeJS.ReadableStream): Promise<{ ws: string; metrics: string }> {
   const lines: string[] = [];
   for await (const line of createInterface(log)) {
     lines.push(line);
     if (line.includes('"router runs"')) return JSON.parse(line) as { ws: string; metrics: string };
   }
-  throw new Error(`the router ended: ${lines.join('\n')}`);
+  throw new Error(`the router exited: ${lines.join('\n')}`);
 }

@@ -1,14 +1,14 @@
-// Promise walls-hold: The web client tells people who need an approval whom to ask, and they talk once that person has
-// agreed.
+// Promise walls-hold: The web client shows users who need an approval whom to ask, and they can message each other once
+// it is granted.
 
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
 import { button, pick } from './sidebar.ts';
 
-/** It puts a rule book up, which holds for all that comes after. */
+/** Activates a policy, which stays in force for all later tests. */
 export function contacts(world: () => { cluster: Cluster; people: People }): void {
-  test('whom rules keep apart are told whom to ask, and talk once that person has agreed', async () => {
+  test('users separated by the policy can message each other after approval', async () => {
     const { cluster, people } = world();
     cluster.makeOperator('olga');
     const [pia = '', quinn = ''] = await Promise.all(['pia', 'quinn', 'olga'].map(name => cluster.person(name)));
@@ -30,7 +30,7 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     await alice.getByRole('button', { name: 'Preview impact' }).click();
     await alice.getByText('1 conversation would lose members', { exact: true }).waitFor();
     await alice.getByText('quinn would be removed (out of 3 members)').waitFor();
-    // The draft outlives the way to the cases, without which nothing can be rehearsed.
+    // The draft survives a visit to the cases page. A dry run requires a case.
     await alice.getByRole('button', { name: 'Dry run', exact: true }).click();
     await alice.getByRole('link', { name: 'You need a case first' }).click();
     await alice.getByRole('textbox', { name: 'Policy text' }).waitFor({ state: 'detached' });
@@ -51,7 +51,7 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     const parted = await people.sit('quinn', { path: `/rooms/${room}` });
     await parted.getByText('Here I am').waitFor();
     await parted.getByText('You are no longer a member of this room').waitFor();
-    // Nor can a third person bring the two together.
+    // A third user cannot add both of them to one group DM either.
     await button(olga, 'New message').click();
     for (const name of ['pia', 'quinn', 'alice']) await pick(olga, name);
     await button(olga, 'Start conversation').click();

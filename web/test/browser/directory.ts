@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import type { Cluster } from './cluster.ts';
 
-/** The company's directory tells of a person or a group, by SCIM. */
+/** Creates a user or group through SCIM, as the company's directory would. */
 export async function provision(cluster: Cluster, kind: 'User' | 'Group', fields: object): Promise<void> {
   const secret = randomBytes(32);
   const secretHash = createHash('sha256').update(secret).digest('base64');

@@ -6,7 +6,7 @@ import type { Cluster } from './cluster.ts';
 import { field, hears, type People, textsOf, untilKept, write } from './people.ts';
 
 export function faults(world: () => { cluster: Cluster; people: People }): void {
-  test('a node and the page’s router die in mid-sentence: nothing is lost, doubled or out of order', async () => {
+  test('no message is lost, duplicated or reordered when a node and a router crash', async () => {
     const { cluster, people } = world();
     const path = `/rooms/${await cluster.room('faults', ['alice', 'bob'])}`;
     const [alice, bob] = await Promise.all([people.sit('alice', { path }), people.sit('bob', { path, router: 1 })]);
@@ -25,15 +25,15 @@ export function faults(world: () => { cluster: Cluster; people: People }): void 
     await Promise.all([alice.context().close(), bob.context().close()]);
   });
 
-  test('without any router the page opens and takes messages, which arrive once when there is one again', async () => {
+  test('messages written offline survive a reload and are delivered once', async () => {
     const { cluster, people } = world();
     await cluster.room('elsewhere', ['alice']);
-    const path = `/rooms/${await cluster.room('cut off', ['alice', 'bob'])}`;
+    const path = `/rooms/${await cluster.room('no router', ['alice', 'bob'])}`;
     const alice = await people.sit('alice', { path });
     await write(alice, 'before');
     await hears(alice, 'before');
     await alice.evaluate(() => navigator.serviceWorker.ready);
-    // What is shown is kept for such a time when one looks away.
+    // Leaving a room stores its loaded messages for offline use.
     await alice
       .getByRole('link', { name: /elsewhere/ })
       .first()
@@ -43,7 +43,7 @@ export function faults(world: () => { cluster: Cluster; people: People }): void 
     for (const router of ['router1', 'router2']) cluster.command('kill', router);
     await write(alice, 'into the void');
     await alice.getByText('offline. 1 message will be sent').waitFor();
-    await untilKept(alice, 'last', 'cut off');
+    await untilKept(alice, 'last', 'no router');
     await untilKept(alice, 'unsent', 'into the void');
     await alice.reload();
     await hears(alice, 'before');

@@ -5,12 +5,15 @@ import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import { field, type People, write } from './people.ts';
 
-/** More than one part of an upload. */
+/** Large enough to be uploaded in several parts. */
 const LARGE = 9 * 1024 * 1024;
 
 const hash = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
-/** Runs in a page, and ends once its store has done what it was given: a read waits for all writes before it. */
+/**
+ * Runs in the page, and resolves once all pending writes to the file store are done. An IndexedDB read waits for
+ * earlier writes.
+ */
 const filesAreStored = (): Promise<void> =>
   new Promise((resolve, reject) => {
     const opening = indexedDB.open('hansard-files');
@@ -24,7 +27,7 @@ const filesAreStored = (): Promise<void> =>
   });
 
 export function files(world: () => { cluster: Cluster; people: People }): void {
-  test('files go up over a dead line and a reload, and their message goes out by itself', async () => {
+  test('uploads resume after a network failure and a reload, then send their message', async () => {
     const { cluster, people } = world();
     const path = `/rooms/${await cluster.room('files', ['alice', 'bob'])}`;
     const [alice, bob] = await Promise.all([people.sit('alice', { path }), people.sit('bob', { path, router: 1 })]);
@@ -58,7 +61,7 @@ export function files(world: () => { cluster: Cluster; people: People }): void {
     assert.equal(hash(await readFile(await got.path())), hash(large));
     assert.equal(await field(alice).inputValue(), '');
 
-    // The room's list has them too, for as long as their message is there.
+    // The room's file list shows the files until their message is deleted.
     await bob.getByRole('button', { name: 'Shared files', exact: true }).click();
     await bob.locator('.room-files').getByRole('img', { name: 'site.png' }).waitFor();
     await bob.locator('.room-files a').press('Tab');

@@ -1,4 +1,5 @@
-// The main ways in Debian's Firefox, which is driven by WebDriver BiDi: playwright brings a Firefox of its own, which is nobody's.
+// Tests the main workflows in Debian's Firefox, driven by WebDriver BiDi. Playwright only drives its own Firefox build,
+// which users do not run.
 //
 // Promise web-works-everywhere.
 
@@ -13,12 +14,12 @@ import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 
 const FIREFOX = process.env.FIREFOX ?? '/usr/bin/firefox-esr';
-/** The machine may be full. */
+/** Generous, because the machine may be overloaded. */
 const PATIENCE_MS = 120_000;
 const [ENTER, UP] = ['\uE007', '\uE013'];
 const MESSAGE = '.message[data-seq]';
 
-/** What there is of a WebSocket in Node 20: the one that playwright has along. */
+/** Node 20 has no WebSocket client, so the tests use the one bundled with Playwright. */
 type Socket = { on(event: string, heard: (data: Buffer) => void): void; send(text: string): void };
 const { ws } = createRequire(`${process.cwd()}/package.json`)('playwright-core/lib/utilsBundle') as {
   ws: new (address: string) => Socket;
@@ -103,20 +104,23 @@ export async function openFirefox(address: string, preferences: object = {}): Pr
   };
 }
 
-/** In the page: the middle of the last element that a selector finds with a text in it, once there is one. */
+/**
+ * Returns a page script that waits for the last element that matches `selector` and contains `text`, and returns its
+ * centre.
+ */
 const middleOf = (selector: string, text: string): string => `new Promise((resolve, reject) => {
-  const look = () => {
-    const found = [...document.querySelectorAll('${selector}')].findLast(one => one.textContent.includes('${text}'));
-    if (!found) return requestAnimationFrame(look);
+  const poll = () => {
+    const found = [...document.querySelectorAll('${selector}')].findLast(node => node.textContent.includes('${text}'));
+    if (!found) return requestAnimationFrame(poll);
     const { x, y, width, height } = found.getBoundingClientRect();
     resolve(JSON.stringify({ x: Math.round(x + width / 2), y: Math.round(y + height / 2) }));
   };
   setTimeout(() => reject(new Error('there is no ${selector} with "${text}"')), ${PATIENCE_MS});
-  look();
+  poll();
 })`;
 
 export function firefox(world: () => { cluster: Cluster }): void {
-  test('in Firefox people sign in, write, edit, react, reply and search', { skip: noFirefox }, async () => {
+  test('sign-in, sending, editing, reactions, replies and search work in Firefox', { skip: noFirefox }, async () => {
     const { cluster } = world();
     const room = await cluster.room('firefox', ['dave', 'bob']);
     await cluster.say('bob', room, 'do you hear the cuckoo?');

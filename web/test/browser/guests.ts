@@ -2,9 +2,9 @@ import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
 
-/** People from outside can be invited only while a rule book is in force. */
+/** External users can only be invited while a policy is active. */
 export function guests(world: () => { cluster: Cluster; people: People }): void {
-  test('a customer who comes to the company’s own address is told where to go', async () => {
+  test('an external user at the internal address is directed to the right one', async () => {
     const { cluster, people } = world();
     const company = await cluster.company('Acme');
     try {

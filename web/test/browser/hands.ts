@@ -1,7 +1,6 @@
-// What people's hands do: links, input methods, the clipboard, two tabs, and Enter before an answer has come.
+// User input: links, input methods, the clipboard, multiple tabs, and pressing Enter before a response has arrived.
 //
-// Promise web-works-everywhere: A link leads to its message, however long the room is, and what it passes over stays
-// unread.
+// Promise web-works-everywhere: A link opens its message in a room of any length, and the skipped messages stay unread.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,19 +8,19 @@ import type { Cluster } from './cluster.ts';
 import { field, hears, type People, sees, slowDown, write } from './people.ts';
 
 export function hands(world: () => { cluster: Cluster; people: People }): void {
-  test('on a busy machine a link leads to its message in a long room, and what it passes over stays unread', async () => {
+  test('a link opens its message in a long room, and skipped messages stay unread', async () => {
     const { cluster, people } = world();
     const [room, other] = [await cluster.room('long way', ['bob', 'lea']), await cluster.room('rest', ['lea'])];
     await cluster.fill('bob', room, 'step', 400);
     const lea = await people.sit('lea', { path: `/rooms/${room}/350`, prepare: slowDown });
     const wanted = lea.locator('.message[data-seq="350"]');
     await sees(wanted);
-    // Older messages come above it, and what is read is told after a moment.
+    // Waits for older messages to load above the target, and for the delayed read mark.
     await lea.waitForTimeout(700);
     await sees(wanted);
     assert.equal(await cluster.unread('lea', room), 400);
 
-    // Whoever comes back goes on where they stopped reading, and not where the link had led.
+    // Returning to the room resumes at the read mark, not at the link's target.
     await lea.locator(`.room-link[href="/rooms/${other}"]`).click();
     await lea.getByRole('heading', { name: 'rest' }).waitFor();
     await lea.locator(`.room-link[href="/rooms/${room}"]`).click();
@@ -34,7 +33,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await lea.context().close();
   });
 
-  test('Japanese and Chinese are composed without being sent, and Hebrew runs from the right', async () => {
+  test('IME composition does not send the message, and Hebrew is right-to-left', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('scripts', ['alice', 'bob']);
     const alice = await people.sit('alice', { path: `/rooms/${room}` });
@@ -47,7 +46,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
       await devtools.send('Input.insertText', { text: word });
     };
     await compose('にほん', '日本');
-    // Safari tells of the Enter that ends a word after the word has ended.
+    // Safari reports the Enter key that ends a composition after the composition has ended.
     await field(alice).dispatchEvent('keydown', { key: 'Enter', keyCode: 229 });
     await compose('huiyi', '会议');
     await alice.keyboard.press('Enter');
@@ -62,7 +61,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await alice.context().close();
   });
 
-  test('what is pasted keeps its links and its cells, and a mark can be undone', async () => {
+  test('pasting keeps links and table cells, and formatting can be undone', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('clipboard', ['alice', 'bob']);
     const alice = await people.sit('alice', { path: `/rooms/${room}` });
@@ -85,7 +84,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await alice.context().close();
   });
 
-  test('people are invited one after the other, and a quick Enter takes nobody who was found before', async () => {
+  test('the invite field clears stale suggestions as soon as the text changes', async () => {
     const { cluster, people } = world();
     for (const [person, title] of Object.entries({ 'uma.1': 'Buyer', 'uma.2': 'Welder' }))
       await cluster.call(person, 'PersonService/SetProfile', { name: 'Uma Roy', title });
@@ -101,10 +100,10 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await alice.getByRole('option', { name: 'Uma Roy Buyer' }).waitFor();
     await alice.getByRole('option', { name: 'Uma Roy Welder' }).waitFor({ state: 'detached' });
     const offered = await alice.getByRole('combobox', { name: 'Find' }).evaluate(async (field: HTMLInputElement) => {
-      // It is nobody's name: whoever fits is rightly offered from a list of everybody that is still at hand.
+      // No user has this name. A matching user would correctly be offered from the cached list of all users.
       field.value = 'xavier';
       field.dispatchEvent(new InputEvent('input', { bubbles: true }));
-      // The page is drawn by then, and no answer can have come.
+      // After one microtask the page has rendered, but no response can have arrived.
       await Promise.resolve();
       return document.querySelector('[role=listbox]')?.textContent;
     });
@@ -112,7 +111,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await alice.context().close();
   });
 
-  test('drafts and changes are the same in all tabs, over other rooms, and end where they are sent', async () => {
+  test('drafts survive room switches and are synced across tabs', async () => {
     const { cluster, people } = world();
     const [room, other] = [await cluster.room('tabs', ['alice', 'bob']), await cluster.room('aside', ['alice'])];
     const first = await people.sit('alice', { path: `/rooms/${room}` });
@@ -141,7 +140,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await first.context().close();
   });
 
-  test('the one who is chosen is mentioned, not a namesake', async () => {
+  test('a mention goes to the selected user, not to a namesake', async () => {
     const { cluster, people } = world();
     const twins = ['ann.1', 'ann.2'];
     for (const [at, person] of twins.entries())

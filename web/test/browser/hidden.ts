@@ -1,4 +1,4 @@
-// Promise web-loses-nothing: A hidden tab keeps its session, though the browser hardly lets its page run.
+// Promise web-loses-nothing: A hidden tab keeps its session, even though the browser throttles its page.
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 
-/** After so many the first minute is over: a session says every eighteen seconds that it lives. */
+/** A session pings every 18 seconds, so this many pings take more than a minute. */
 const PINGS = 4;
 
 interface Answer {
@@ -24,7 +24,7 @@ interface Answer {
   };
 }
 
-/** A browser as people have it: playwright's own always takes its pages for visible. */
+/** Launches Chromium directly, because Playwright's pages always count as visible. */
 function launch(): { send: Send; heard: (method: string, text?: string) => Promise<void>; close(): void } {
   const profile = mkdtempSync(join(tmpdir(), 'hansard-browser-'));
   const options = [
@@ -34,7 +34,8 @@ function launch(): { send: Send; heard: (method: string, text?: string) => Promi
     `--user-data-dir=${profile}`,
     '--no-first-run',
     '--disable-background-networking',
-    // What comes after five minutes out of sight comes after the first: the page's timers run once a minute.
+    // Starts intensive throttling, in which timers run once a minute, after one minute in the background instead of
+    // five.
     '--enable-features=IntensiveWakeUpThrottling<Throttling',
     '--force-fieldtrials=Throttling/Early',
     '--force-fieldtrial-params=Throttling.Early:grace_period_seconds/1',
@@ -78,7 +79,7 @@ function launch(): { send: Send; heard: (method: string, text?: string) => Promi
 type Send = (method: string, params?: object, sessionId?: string) => Promise<Answer['result']>;
 
 export function hidden(world: () => { cluster: Cluster }): void {
-  test('a hidden tab keeps its session while the browser hardly lets the page run', async () => {
+  test('a hidden tab keeps its session while its timers are throttled', async () => {
     const { cluster } = world();
     const room = await cluster.room('hidden', ['zoe', 'bob']);
     const { send, heard, close } = launch();
@@ -96,16 +97,16 @@ export function hidden(world: () => { cluster: Cluster }): void {
       await cluster.say('bob', room, 'before');
       const says = (text: string): Promise<unknown> =>
         run(`new Promise(resolve => {
-          const look = () => document.body?.textContent.includes('${text}') && resolve(true);
-          new MutationObserver(look).observe(document, { childList: true, subtree: true, characterData: true });
-          look();
+          const check = () => document.body?.textContent.includes('${text}') && resolve(true);
+          new MutationObserver(check).observe(document, { childList: true, subtree: true, characterData: true });
+          check();
         })`);
       await says('before');
 
       const { targetInfos } = await send('Target.getTargets');
       const worker = await attach(targetInfos.find(({ type }) => type === 'shared_worker')?.targetId ?? '');
       await send('Network.enable', {}, worker);
-      // Another tab covers it.
+      // Opening another tab hides the page.
       await send('Target.createTarget', { url: 'about:blank' });
       assert.equal(await run('document.visibilityState'), 'hidden');
       await run('window.ran = 0; setInterval(() => window.ran++, 1000); 1');
@@ -117,11 +118,11 @@ export function hidden(world: () => { cluster: Cluster }): void {
       await run('window.ran = 0');
       await heard('Network.webSocketFrameSent', 'ping');
       const ran = Number(await run('window.ran'));
-      assert.ok(ran <= 2, `the page hardly runs: ${ran} times`);
+      assert.ok(ran <= 2, `the timer is not throttled: it ran ${ran} times`);
       await send('Page.bringToFront', {}, page);
       await cluster.say('bob', room, 'after');
       await says('after');
-      assert.ok(isSame, 'it is the same session');
+      assert.ok(isSame, 'the WebSocket stays open');
     } finally {
       close();
     }

@@ -7,11 +7,11 @@ import { longestTask } from './tasks.ts';
 
 const MESSAGES = 100;
 const EVERY_MS = 50;
-/** Of CPU, in one task of the page's main thread: a frame or three. */
+/** The maximum CPU time of one main-thread task, which is about three frames. */
 const MOST_MS = 50;
 
 export function load(world: () => { cluster: Cluster; people: People }): void {
-  test('at 20 messages a second no task of the page takes over 50 ms, while somebody types', async () => {
+  test('no main-thread task exceeds 50 ms while typing at 20 messages a second', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('load', ['alice', 'bob']);
     const alice = await people.sit('alice', { path: `/rooms/${room}` });
@@ -20,14 +20,14 @@ export function load(world: () => { cluster: Cluster; people: People }): void {
     const talk = async (): Promise<void> => {
       const said: Promise<unknown>[] = [];
       for (let at = 0; at < MESSAGES; at++) {
-        said.push(cluster.say('bob', room, `**news** ${at} with \`code\` and https://example.com/${at}`));
+        said.push(cluster.say('bob', room, `**item** ${at} with \`code\` and https://example.com/${at}`));
         await wait(EVERY_MS);
       }
       await Promise.all(said);
-      await hears(alice, `news ${MESSAGES - 1} with`);
+      await hears(alice, `item ${MESSAGES - 1} with`);
     };
     const type = (): Promise<void> =>
-      field(alice).pressSequentially('a sentence that somebody writes meanwhile', { delay: 60 });
+      field(alice).pressSequentially('a sentence that the user writes meanwhile', { delay: 60 });
     const longest = await longestTask(alice, () => Promise.all([talk(), type()]));
     assert.ok(longest < MOST_MS, `${longest} ms`);
     await alice.context().close();

@@ -1,7 +1,7 @@
-// What browsers take away from a page without a word: its worker, its store, the files that it has not loaded yet.
+// Tests resources that a page can lose without warning: its worker, its storage, and chunks that it has not loaded yet.
 //
-// Promise web-loses-nothing: What is written arrives also when the tab that holds the session crashes, or the browser
-// stores nothing.
+// Promise web-loses-nothing: Messages are delivered even if the tab that hosts the session crashes, or browser storage
+// fails.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,7 +9,7 @@ import type { Cluster } from './cluster.ts';
 import { field, hears, type People, write } from './people.ts';
 
 export function lost(world: () => { cluster: Cluster; people: People }): void {
-  test('where a tab crashes with the session that all share, another tab goes on', async () => {
+  test('another tab continues when the tab that hosts the session crashes', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('crash', ['ida', 'bob']);
     const first = await people.sit('ida', { path: `/rooms/${room}` });
@@ -30,11 +30,11 @@ export function lost(world: () => { cluster: Cluster; people: People }): void {
       throw new Error(`The remaining tab shows: ${await second.locator('body').innerText()}`, { cause });
     });
     await hears(second, 'I do');
-    // The context of a crashed page never closes; it ends with the browser.
+    // Closing the context of a crashed page hangs, so the context is left until the browser closes.
     await second.close();
   });
 
-  test('a full store keeps nobody from writing, and a page older than its routers says so', async () => {
+  test('sending works with full storage, and an outdated page offers a reload', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('full', ['ida', 'bob']);
     const ida = await people.sit('ida', { path: `/rooms/${room}`, serviceWorkers: 'block' });

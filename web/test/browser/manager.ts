@@ -1,19 +1,19 @@
-// What whoever answers for the company's Hansard does without a terminal.
+// Administration tasks that operators perform in the web client.
 //
-// Promise walls-hold: In the web client operators see on every page what waits for them, and they see who may talk to
-// whom, and until when customers may.
+// Promise walls-hold: The web client shows operators their pending tasks on every page, which users may communicate,
+// and when customer contacts expire.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
 
-/** The same goes to 20 talks at most. */
+/** One more than the spam throttle's limit of 20 conversations for identical content. */
 const TALKS = 21;
 
-/** It counts on the rule book that keeps sales and research apart. */
+/** Relies on the policy that separates sales and research, which an earlier test activates. */
 export function manager(world: () => { cluster: Cluster; people: People }): void {
-  test('operators see what waits wherever they are, and decide about it on one page', async () => {
+  test('operators resolve all pending tasks on one page', async () => {
     const { cluster, people } = world();
     await cluster.call('pia', 'PolicyService/AskContact', { name: 'quin@example.com', reason: 'The price of May' });
     const text = 'Win a prize: https://prizes.example/now';
@@ -50,7 +50,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     await alice.context().close();
   });
 
-  test('operators see who wrote most in the last hour', async () => {
+  test('operators see the most active senders of the last hour', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('flood', ['pia'], { visibility: 'VISIBILITY_PRIVATE' });
     await Promise.all(Array.from({ length: 10 }, (_, at) => cluster.say('pia', room, `line ${at}`)));
@@ -63,7 +63,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     await alice.context().close();
   });
 
-  test('operators see what storage will cost in three years, with files and backups', async () => {
+  test('the storage forecast includes files and backups', async () => {
     const alice = await world().people.sit('alice', { path: '/cluster' });
     await alice.getByRole('button', { name: 'Calculate' }).click();
     await alice.getByRole('row', { name: /^Backups/ }).waitFor();
@@ -71,7 +71,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     await alice.context().close();
   });
 
-  test('the rule book is a table of who may talk to whom, and says which rule it is', async () => {
+  test('the policy table shows which segments may communicate, and under which rule', async () => {
     const { people } = world();
     const alice = await people.sit('alice', { path: '/rules' });
     const row = alice.getByRole('row', { name: /^sales/ });
@@ -87,7 +87,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     await alice.context().close();
   });
 
-  test('a customer is invited to the customers’ own address, and people move to another zone', async () => {
+  test('operators can invite a customer and change a user’s zone', async () => {
     const { cluster, people } = world();
     const company = await cluster.company('Acme', { zone: 'dmz' });
     try {

@@ -1,4 +1,4 @@
-// What the browser is asked to tell of. Its own notifications can't be seen from a test: they are caught in the page.
+// Tests desktop notifications. A test cannot see the browser's real notifications, so a stub in the page records them.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
@@ -9,27 +9,27 @@ interface Told {
   renotify: boolean;
   isClosed: boolean;
 }
-declare const told: Told[];
+declare const caughtNotifications: Told[];
 
 export function catchNotifications(): void {
   localStorage.setItem('hansard.preferences', JSON.stringify({ notify: true }));
-  const told: Told[] = [];
+  const caughtNotifications: Told[] = [];
   class Notification {
     static permission = 'granted';
     readonly close: () => void;
     constructor(_: string, { body, renotify }: Told) {
       const one = { body, renotify, isClosed: false };
-      told.push(one);
+      caughtNotifications.push(one);
       this.close = () => {
         one.isClosed = true;
       };
     }
   }
-  Object.assign(window, { told, Notification });
+  Object.assign(window, { caughtNotifications, Notification });
 }
 
 export function notifications(world: () => { cluster: Cluster; people: People }): void {
-  test('each answer in one’s thread notifies with a sign, other messages don’t, and what is read is taken back', async () => {
+  test('each reply in the user’s thread notifies, and reading closes the notification', async () => {
     const { cluster, people } = world();
     const [room, other] = [await cluster.room('bells', ['nora', 'bob']), await cluster.room('calm', ['nora'])];
     const threadSeq = String(await cluster.say('nora', room, 'When are we closed?'));
@@ -41,16 +41,16 @@ export function notifications(world: () => { cluster: Cluster; people: People })
     await hears(nora, 'When are we closed?');
     await nora.locator(`.room-link[href="/rooms/${other}"]`).click();
     await nora.getByText('created the room calm').waitFor();
-    await cluster.say('bob', room, 'to nobody');
+    await cluster.say('bob', room, 'not in a thread');
     const answers = ['24. Dezember', 'and the day after'];
     for (const [at, text] of answers.entries()) {
       await cluster.call('bob', 'MessageService/SendMessage', { room, threadSeq, text });
-      await nora.waitForFunction(at => told[at], at);
+      await nora.waitForFunction(at => caughtNotifications[at], at);
     }
     const wanted = answers.map(body => ({ body, renotify: true, isClosed: false }));
-    assert.deepEqual(await nora.evaluate(() => told), wanted);
+    assert.deepEqual(await nora.evaluate(() => caughtNotifications), wanted);
     await nora.locator(`.room-link[href="/rooms/${room}"]`).click();
-    await nora.waitForFunction(() => told.at(-1)?.isClosed);
+    await nora.waitForFunction(() => caughtNotifications.at(-1)?.isClosed);
     await nora.context().close();
   });
 }

@@ -1,11 +1,11 @@
-// People at their browsers: each has one of their own, signed in, at some office's router.
+// Opens pages for test users. Each page has its own browser context, and is signed in at one office's router.
 import assert from 'node:assert/strict';
 import { setTimeout as wait } from 'node:timers/promises';
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 
 const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-quic'];
-/** The machine may be full. */
+/** Generous, because the machine may be overloaded. */
 const PATIENCE_MS = 30_000;
 const AGAIN_MS = 100;
 
@@ -14,12 +14,12 @@ export const PHONE = { viewport: { width: 390, height: 780 }, isMobile: true, ha
 export interface Seat extends BrowserContextOptions {
   router?: 0 | 1 | 2;
   path?: string;
-  /** Is done before the page opens. */
+  /** Runs before the page loads. */
   prepare?: (page: Page) => Promise<unknown>;
 }
 
 export class People {
-  /** What went wrong in any page; a test of its own looks that there is nothing. */
+  /** The errors of all pages. A separate test checks that there are none. */
   readonly faults: string[] = [];
 
   private constructor(
@@ -75,7 +75,7 @@ export async function write(page: Page, text: string): Promise<void> {
   await field(page).press('Enter');
 }
 
-/** Waits until a message is shown as being on the record. */
+/** Waits until the page shows a committed message with this text. */
 export async function hears(page: Page, text: string): Promise<void> {
   await page.locator('.message[data-seq]', { hasText: text }).last().waitFor();
 }
@@ -86,7 +86,10 @@ export async function featuresEnabled(page: Page): Promise<void> {
     await page.locator(`.room-link[href="${link}"]`).waitFor({ state: 'attached' });
 }
 
-/** Waits until all of a row is on the screen. It is looked up anew in each frame, as the list is replaced whenever its history is read again. */
+/**
+ * Waits until the whole row is visible. The row is looked up again in each frame, because the list is replaced whenever
+ * its history is reloaded.
+ */
 export async function sees(row: Locator): Promise<void> {
   const isInSight = async (element: Element): Promise<boolean> => {
     await new Promise(requestAnimationFrame);
@@ -94,20 +97,23 @@ export async function sees(row: Locator): Promise<void> {
     return edge !== undefined && box.height > 0 && box.top >= edge.top - 1 && box.bottom <= edge.bottom + 1;
   };
   const until = Date.now() + PATIENCE_MS;
-  while (!(await row.evaluate(isInSight))) assert.ok(Date.now() < until, `${row} does not come into sight`);
+  while (!(await row.evaluate(isInSight))) assert.ok(Date.now() < until, `${row} did not become visible`);
 }
 
-/** Has the page run as on an old phone, or beside a compiler. */
+/** Throttles the page's CPU, to simulate an old phone or a busy machine. */
 export async function slowDown(page: Page): Promise<void> {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Emulation.setCPUThrottlingRate', { rate: 4 });
 }
 
-/** Has frames come late, as on a busy screen: answers then arrive before the effects of what asked for them. LATE_FRAMES=1 does so in all tests. */
+/**
+ * Delays animation frames, as on a busy screen. Responses then arrive before the effects of the component that
+ * requested them have run. LATE_FRAMES=1 enables this in all tests.
+ */
 export async function lateFrames(page: Page): Promise<void> {
   await page.addInitScript(() => {
     const LATE_MS = 80;
-    /** Preact runs effects after so long where no frame comes. */
+    /** Preact runs effects after this timeout if no frame arrives. */
     const WITHOUT_FRAME_MS = 35;
     const [later, cancel] = [setTimeout, clearTimeout];
     const frame = requestAnimationFrame;
@@ -120,19 +126,19 @@ export async function lateFrames(page: Page): Promise<void> {
   });
 }
 
-/** The newest messages of each room as the browser keeps them. */
+/** Returns the newest messages of each room from the browser's storage, as JSON. */
 export const keptMessages = (page: Page): Promise<string> => kept(page, 'history');
 
-/** Waits until a part of the browser's store has a text. */
+/** Waits until an IndexedDB object store contains the text. */
 export async function untilKept(page: Page, part: string, text: string): Promise<void> {
   const until = Date.now() + PATIENCE_MS;
   while (!(await kept(page, part)).includes(text)) {
-    assert.ok(Date.now() < until, `the browser does not keep "${text}" in ${part}`);
+    assert.ok(Date.now() < until, `"${text}" was not stored in ${part}`);
     await wait(AGAIN_MS);
   }
 }
 
-/** All that a part of the browser's store has, as JSON. */
+/** Returns the contents of an IndexedDB object store as JSON. */
 export function kept(page: Page, part: string): Promise<string> {
   return page.evaluate(
     part =>
@@ -151,7 +157,7 @@ export function kept(page: Page, part: string): Promise<string> {
   );
 }
 
-/** The texts of all messages that begin with a word, from the newest up as far as they go. */
+/** Scrolls up through the room, and returns the texts of all messages that start with `prefix`, oldest first. */
 export function textsOf(page: Page, start: string): Promise<string[]> {
   return page.evaluate(async start => {
     const scroller = document.querySelector('.scroller') as HTMLElement;

@@ -1,4 +1,5 @@
-// Pictures of the main states, compared with those that are kept. After a wanted change: PICTURES=write web/run.sh test browser
+// Compares screenshots of the main views with baselines. After an intended change, run:
+// PICTURES=write web/run.sh test browser
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,10 +12,10 @@ import { hears, type People, PHONE, type Seat } from './people.ts';
 import { type Scene, scene, settle } from './scene.ts';
 
 const KEPT = 'test/pictures';
-/** The one that the README shows. */
+/** The baseline that the README also shows. */
 const README = '../docs/client.png';
 const FOUND = 'node_modules/.tests/pictures';
-/** Another release of Chromium draws edges otherwise, and moves nothing. */
+/** The fraction of pixels that may differ. Other Chromium releases render edges differently, but keep the layout. */
 const SHARE = 0.004;
 
 const LOOKS: Record<string, Seat> = {
@@ -25,15 +26,15 @@ const LOOKS: Record<string, Seat> = {
 
 type State = (page: Page, scene: Scene) => Promise<void>;
 
-/** Rows are drawn a few at a time, from the newest up. */
+/** Waits for the whole conversation. Rows are rendered a few at a time, newest first. */
 async function showsTalk(page: Page): Promise<void> {
   await hears(page, '👏');
   await hears(page, 'Good morning!');
-  // The field's buttons come with a chunk of their own.
+  // The composer's buttons are in a lazily loaded chunk.
   await page.locator('.send-options').waitFor({ state: 'attached' });
 }
 
-/** What is done before the picture is taken, and in which looks. */
+/** The views to capture, each with its variants and the steps that precede the screenshot. */
 const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; act: State; person?: string }> = {
   room: {
     looks: ['light', 'dark', 'phone'],
@@ -56,7 +57,7 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
       await showsTalk(page);
       await page.keyboard.press('Control+k');
       await page.keyboard.type('de');
-      // People come last: they are looked for at the server.
+      // Users appear last, because they are searched on the server.
       await page.getByRole('option', { name: 'Tom Okafor' }).waitFor();
     },
   },
@@ -65,7 +66,7 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
     looks: ['light', 'phone'],
     path: () => '/settings',
     act: async page => {
-      // The profile and the rooms come from the server, after the rest of the page.
+      // The profile and the rooms load from the server after the rest of the page.
       await page.getByLabel('Time zone').waitFor();
       await page.getByRole('button', { name: 'Choose image' }).waitFor();
       await page.getByText('using an access token').waitFor();
@@ -85,7 +86,7 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
 };
 
 export function pictures(world: () => { cluster: Cluster; people: People }): void {
-  test('the main states look as they did', async () => {
+  test('screenshots of the main views match their baselines', async () => {
     const { cluster, people } = world();
     const set = await scene(cluster);
     const other: string[] = [];
@@ -93,9 +94,9 @@ export function pictures(world: () => { cluster: Cluster; people: People }): voi
       for (const look of looks) {
         const page = await people.sit(person, { path: path(set), ...LOOKS[look] });
         await act(page, set);
-        // Names of people come a moment after their ids.
+        // User names load shortly after their ids.
         await page.waitForFunction(() => [...document.querySelectorAll('.avatar')].every(one => one.textContent));
-        // What is on the screen is read by then.
+        // Waits until the open room is marked as read.
         await page.locator('.room-link[aria-current].unread').waitFor({ state: 'detached' });
         await settle(page);
         const picture = await page.screenshot({ animations: 'disabled', caret: 'hide' });
@@ -104,7 +105,7 @@ export function pictures(world: () => { cluster: Cluster; people: People }): voi
         await page.context().close();
       }
     }
-    assert.deepEqual(other, [], `as they are now: web/${FOUND}`);
+    assert.deepEqual(other, [], `the actual screenshots are in web/${FOUND}`);
   });
 }
 

@@ -1,12 +1,12 @@
-// Promise audits-are-scoped: In the web client an auditor sees what was changed and deleted, after saying why, and
-// officers see that the auditor looked.
-// Promise tampering-is-found: What an auditor exports in the web client is what was recorded and signed, as `audit
-// verify` and an independent reader find.
-// Promise members-only: Whoever signs in next in the same tab finds nothing of the person before, and sends nothing in
-// their name.
-// Promise erased-is-gone: What is erased leaves the web client's open pages, and what the browser keeps.
-// Promise people-are-told: Whoever has not accepted the notice sees nothing else in the web client, and loses nothing
-// by it.
+// Promise audits-are-scoped: In the web client, an auditor sees edits and deletions after giving a reason, and records
+// officers see that access.
+// Promise tampering-is-found: An auditor's export from the web client matches the signed audit log, as `audit verify`
+// and an independent reader confirm.
+// Promise members-only: The next user who signs in to a tab sees none of the previous user's data, and sends nothing in
+// that user's name.
+// Promise erased-is-gone: Erased content is removed from the web client's open pages and from browser storage.
+// Promise people-are-told: A user who has not accepted the notice sees nothing else in the web client, and loses no
+// work.
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -18,7 +18,7 @@ import { type Cluster, program } from './cluster.ts';
 import { field, hears, keptMessages, type People } from './people.ts';
 import { signOut } from './sign-in.ts';
 
-/** Checks an export as whoever gets it can, and by a reader that shares no code with Hansard. */
+/** Verifies an export as a recipient would, and with a reader that shares no code with Hansard. */
 function verify(archive: string, name: string): void {
   const folder = mkdtempSync(join(tmpdir(), 'hansard-export-'));
   const run = (command: string, ...options: string[]): string => execFileSync(command, options, { encoding: 'utf8' });
@@ -33,7 +33,7 @@ function verify(archive: string, name: string): void {
 }
 
 export function record(world: () => { cluster: Cluster; people: People }): void {
-  test('two people let an auditor read; the auditor says why, and sees what was changed and deleted', async () => {
+  test('an approved auditor sees edits and deletions after giving a reason', async () => {
     const { cluster, people } = world();
     cluster.makeOperator('dana');
     await cluster.person('dana');
@@ -69,7 +69,7 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     const erin = await people.sit('erin', { path: '/record' });
     await erin.getByLabel('Reason for access').fill('the price of Tuesday');
     await erin.getByRole('button', { name: 'Start session' }).click();
-    // What was changed and deleted is found as well, and leads to its place.
+    // The search also finds edited and deleted messages, and links to them.
     await erin.getByRole('searchbox', { name: /^Search all messages/ }).fill('writing');
     await erin.getByRole('button', { name: 'Search', exact: true }).click();
     await erin.getByRole('checkbox', { name: /carol in offers/ }).check();
@@ -106,7 +106,7 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await erin.getByRole('button', { name: 'Export', exact: true }).click();
     verify(await (await saved).path(), 'for-the-court');
 
-    // What she may read since then is there for her next look.
+    // A scope that is granted now is available in her next audit session.
     const invoices = await cluster.room('invoices', ['bob'], { visibility: 'VISIBILITY_PRIVATE' });
     const ends = new Date(Date.now() + 3_600_000).toISOString();
     const scope = { case: '2026-014', auditor: await cluster.person('erin'), extent: { rooms: [invoices] }, ends };
@@ -129,7 +129,7 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await Promise.all([alice, dana, erin].map(page => page.context().close()));
   });
 
-  test('an auditor sees who confirmed a message since when, and what was only scheduled', async () => {
+  test('an auditor sees read confirmations and scheduled messages', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('travel', ['bob', 'carol', 'dana'], { visibility: 'VISIBILITY_PRIVATE' });
     const seq = String(await cluster.say('bob', room, 'Trains, not planes, from March on'));
@@ -154,7 +154,7 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await erin.context().close();
   });
 
-  test('who signs in next in the same tab finds nothing of what the auditor before them looked at', async () => {
+  test('the next user of a tab sees none of the previous auditor’s data', async () => {
     const { cluster, people } = world();
     await cluster.say('erin', await cluster.room('own notes', ['erin']), 'The offer looks odd');
     const page = await people.sit('', { path: '/record' });
@@ -175,14 +175,14 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
 }
 
 export function erasure(world: () => { cluster: Cluster; people: People }): void {
-  test('what is erased on request leaves open pages, and what the browser keeps of them', async () => {
+  test('erased messages are removed from open pages and browser storage', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('clinic', ['carol', 'bob']);
     const seq = await cluster.say('carol', room, 'My diagnosis');
     await cluster.say('carol', room, 'Lunch?');
     const bob = await people.sit('bob', { path: `/rooms/${room}` });
     await hears(bob, 'My diagnosis');
-    // What is shown is kept for a time without a network when one looks away.
+    // Leaving a room stores its loaded messages for offline use.
     await bob.getByRole('link', { name: 'Inbox' }).click();
     await bob.getByRole('heading', { name: 'Inbox' }).waitFor();
     assert.match(await keptMessages(bob), /My diagnosis/);
@@ -198,14 +198,14 @@ export function erasure(world: () => { cluster: Cluster; people: People }): void
   });
 }
 
-/** Whoever comes after this has to accept the notice first, so it is the last test of all. */
+/** Must run last, because every later user would have to accept the notice first. */
 export function notice(world: () => { cluster: Cluster; people: People }): void {
-  test('a notice is shown to everybody, and nobody goes on before they have agreed', async () => {
+  test('a user must accept the notice before continuing', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('notice', ['alice', 'bob']);
     const bob = await people.sit('bob', { path: `/rooms/${room}` });
     await field(bob).fill('half a thought');
-    const text = 'All talks are kept for **seven years**.';
+    const text = 'All messages are kept for **seven years**.';
     await cluster.call('alice', 'AuditService/PublishNotice', { text, address: cluster.address(0) });
     await bob.reload();
     await bob.getByText('seven years').waitFor();

@@ -9,7 +9,7 @@ const POLL_MS = 30;
 
 interface Hooks {
   frames: string[];
-  /** Rises with every frame and timer. It is NaN while a call or a short timer is pending. */
+  /** A counter that increases with every frame and timer. It is NaN while a call or a short timer is pending. */
   activity(): number;
   fireLongTimers(): void;
   /** `level` replaces the feature level that routers report from now on. */
@@ -20,7 +20,7 @@ declare const recorderHooks: Hooks;
 /** Runs in the page and in its worker, before their own code. */
 function installHooks(): void {
   const SHORT_MS = 1200;
-  // Anything longer is the renewal of the token.
+  // The only timer that is longer than this renews the token.
   const LONG_MS = 1_200_000;
   const NEVER_MS = 2 ** 31 - 1;
   const [schedule, cancel, parse, send] = [setTimeout, clearTimeout, JSON.parse, WebSocket.prototype.send];

@@ -18,9 +18,9 @@ interface Asked {
   act: { id: string };
 }
 
-/** It puts a rule book up, which holds for all that comes after. */
+/** Activates a policy, which stays in force for all later tests. */
 export function reviews(world: () => { cluster: Cluster; people: People }): void {
-  test('rules ask whether a text is meant so, and hold another one until a reviewer lets it through', async () => {
+  test('content rules warn the sender, or hold a message until a reviewer releases it', async () => {
     const { cluster, people } = world();
     cluster.makeOperator('olga');
     const [auditor, rita] = await Promise.all(['vera', 'rita', 'olga'].map(name => cluster.person(name)));
@@ -33,7 +33,7 @@ export function reviews(world: () => { cluster: Cluster; people: People }): void
     await confirm(await cluster.call<Asked>('alice', 'AuditService/AskScope', scope));
     await confirm(await cluster.call<Asked>('alice', 'PolicyService/ProposePolicy', { text: BOOK }));
 
-    // A leader hears of a new book within a second.
+    // A leader learns of a new policy within a second.
     const passes = (): Promise<boolean> =>
       cluster.say('bob', room, '4111 1111 1111 1111').then(
         () => true,

@@ -1,4 +1,4 @@
-// Saved messages and their reminders. Each test has a person of its own, as the list is over all rooms.
+// Saved messages and their reminders. Each test has its own user, because the list spans all rooms.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
@@ -9,10 +9,10 @@ import { featuresEnabled, hears, type People, PHONE, write } from './people.ts';
 
 const DAY_MS = 86_400_000;
 
-declare const told: { body: string; isClosed: boolean }[];
+declare const caughtNotifications: { body: string; isClosed: boolean }[];
 declare const announced: string[];
 
-/** A toast goes by itself, perhaps before a test on a busy machine has looked. */
+/** Records toasts in the page, because a toast may disappear before a test on a busy machine sees it. */
 function catchToasts(): void {
   const announced: string[] = [];
   const note = (): void => {
@@ -28,7 +28,7 @@ const item = (page: Page, hasText: string): Locator => page.locator('.excerpts >
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name });
 
 export function saved(world: () => { cluster: Cluster; people: People }): void {
-  test('what is saved by keyboard shows in another tab and on a phone, where a finger changes and removes it', async () => {
+  test('saved messages and reminders are synced across tabs and devices', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('later', ['sina', 'bob']);
     await cluster.say('bob', room, 'Sign the lease');
@@ -95,7 +95,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await phone.context().close();
   });
 
-  test('a saved message shows its list and its file, and e-mails are switched off in the settings', async () => {
+  test('the saved list shows attachments, and reminder e-mails can be switched off', async () => {
     const { cluster, people } = world();
     const emails = [{ value: 'mona@example.com', primary: true }];
     await provision(cluster, 'User', { userName: 'mona', externalId: 'mona', emails });
@@ -130,7 +130,8 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
 
     await mona.goto('/settings');
     await box.waitFor();
-    // What another client sets after the page has read the account is kept. The page would soon hear of it, so the click comes in the same task.
+    // Settings that another client changes after the page has loaded the account must be kept. The page would soon
+    // receive that change, so the click happens in the same task.
     const status = await box.evaluate(
       (box: HTMLInputElement, { token, body }) => {
         const other = new XMLHttpRequest();
@@ -148,7 +149,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await mona.context().close();
   });
 
-  test('a reminder of a saved message is there on return, and one that comes due weeks later is announced', async () => {
+  test('overdue reminders are listed, and a reminder weeks later notifies when due', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('reminders', ['bob', 'remy']);
     const left = await cluster.room('left behind', ['bob', 'remy'], { visibility: 'VISIBILITY_PRIVATE' });
@@ -158,7 +159,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
       await cluster.call('remy', 'MessageService/SaveMessage', { room, seq, remindAt });
     };
     await keep(room, 'Pay the rent', -1);
-    // Further off than a timer can wait.
+    // Longer than the maximum delay of a timer.
     await keep(room, 'Renew the permit', 40);
     await keep(left, 'Out of reach');
     await cluster.call('remy', 'RoomService/LeaveRoom', { room: left });
@@ -172,7 +173,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
         await page.clock.install();
       },
     });
-    // With this the page has learnt the cluster's time, so its clock can be put forward.
+    // Once this button appears, the page knows the cluster's time, so its clock can be advanced.
     await button(remy, 'Attach files').waitFor();
     await link(remy).getByText('1 due').click();
     await remy.locator('.excerpts > li.new:first-child', { hasText: 'Pay the rent' }).getByText('Due:').waitFor();
@@ -182,17 +183,17 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await remy.waitForFunction(() => announced.includes('Removed from saved'));
     await button(item(remy, 'Pay the rent'), 'Clear reminder').click();
     await link(remy).locator('.badge').waitFor({ state: 'detached' });
-    assert.deepEqual(await remy.evaluate(() => told), []);
+    assert.deepEqual(await remy.evaluate(() => caughtNotifications), []);
 
-    // As when a laptop wakes: the time is another one, and no timer has run meanwhile.
+    // Simulates a laptop waking up: the time jumps, and no timer has run in between.
     await remy.clock.setSystemTime(Date.now() + 41 * DAY_MS);
     await remy.clock.fastForward(60_000);
     await remy.locator('.excerpts > li.new:first-child', { hasText: 'Renew the permit' }).waitFor();
     await link(remy).getByText('1 due').waitFor();
     await remy.waitForFunction(() => announced.some(text => text.startsWith('A reminder is due')));
-    await remy.waitForFunction(() => told.length === 1 && told[0]?.body.startsWith('A reminder is due'));
+    await remy.waitForFunction(() => caughtNotifications.length === 1 && caughtNotifications[0]?.body.startsWith('A reminder is due'));
     await button(item(remy, 'Renew the permit'), 'Remove from saved').click();
-    await remy.waitForFunction(() => told[0]?.isClosed);
+    await remy.waitForFunction(() => caughtNotifications[0]?.isClosed);
     await item(remy, 'Pay the rent').getByRole('link').click();
     await remy.locator('.message.sought', { hasText: 'Pay the rent' }).waitFor();
     await remy.context().close();

@@ -1,8 +1,8 @@
-// A company that has something to show: what the pictures are of.
+// The sample data that the screenshots show.
 import type { Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 
-/** They are made up. The first one looks at the pictures. */
+/** Fictional users. The screenshots are taken as the first user. */
 const PEOPLE = {
   maya: { name: 'Maya Torres', title: 'Office lead', office: 'Boston' },
   jonas: { name: 'Jonas Weber', title: 'Network engineer', office: 'Denver' },
@@ -52,7 +52,7 @@ export async function scene(cluster: Cluster): Promise<Scene> {
   return { room };
 }
 
-/** What differs from run to run, such as times and the colours that follow from ids, is made the same. */
+/** Normalises content that differs between runs, such as times and the colours that are derived from ids. */
 export async function settle(page: Page): Promise<void> {
   await page.evaluate(async () => {
     await document.fonts.ready;
@@ -64,7 +64,7 @@ export async function settle(page: Page): Promise<void> {
     for (const fact of document.querySelectorAll('.node dd')) {
       fact.textContent = (fact.textContent ?? '').replace(/^\d+ of/, '4 of');
     }
-    // A disk has another size everywhere.
+    // The disk size differs between machines.
     for (const name of document.querySelectorAll('.node dt')) {
       if (name.textContent !== 'Disk') continue;
       name.nextElementSibling?.remove();

@@ -1,4 +1,5 @@
-// Promise web-works-everywhere: By keyboard alone one finds what was said, reads it in its room, and comes back.
+// Promise web-works-everywhere: With only the keyboard, a user can find a message, read it in its room, and return to
+// the results.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,7 +10,7 @@ import { hears, type People } from './people.ts';
 const focused = (page: Page): Promise<string> => page.evaluate(() => document.activeElement?.textContent ?? '');
 
 export function search(world: () => { cluster: Cluster; people: People }): void {
-  test('by keyboard alone one finds what was said, reads it in its room, and comes back to the next hit', async () => {
+  test('a keyboard user can open a search result and return to the list', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('findings', ['alice', 'bob', 'carol']);
     await cluster.say('bob', room, 'The heron stands in the *pond* again');

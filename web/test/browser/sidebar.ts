@@ -1,4 +1,4 @@
-// Finding things in the sidebar.
+// Locators for the sidebar.
 import type { Locator, Page } from 'playwright-core';
 
 export const section = (page: Page, name: string): Locator =>
@@ -10,7 +10,7 @@ export const linkTo = (within: Page | Locator, room: string): Locator =>
 export const button = (within: Page | Locator, name: string): Locator =>
   within.getByRole('button', { name, exact: true });
 
-/** Chooses somebody by keyboard, in the field that finds people. */
+/** Selects a user by keyboard in the focused user picker. */
 export async function pick(page: Page, name: string): Promise<void> {
   await page.locator('input[role=combobox]:focus').pressSequentially(name);
   await page.getByRole('option', { name, selected: true }).waitFor();

@@ -1,5 +1,5 @@
-// Promise sign-in-is-safe: In the web client people sign in by invitation, password or passkey, and a passkey that was
-// ended lets nobody in.
+// Promise sign-in-is-safe: Users sign in to the web client by invitation, password or passkey, and a revoked passkey is
+// rejected.
 // Promise members-only.
 
 import assert from 'node:assert/strict';
@@ -8,7 +8,7 @@ import type { Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
 
-/** Browsers know passkeys of names alone, not of addresses. */
+/** Browsers only allow passkeys for host names, not for IP addresses. */
 const named = (address: string): string => address.replace('127.0.0.1', 'localhost');
 
 export async function signOut(page: Page, name: string): Promise<void> {
@@ -18,8 +18,8 @@ export async function signOut(page: Page, name: string): Promise<void> {
 }
 
 /**
- * Hands over credentials as 1Password, Bitwarden and KeePassXC do: objects that the browser did not make, so that their `toJSON` throws
- * (bitwarden/clients#12060, keepassxc-browser#2298).
+ * Returns credentials as 1Password, Bitwarden and KeePassXC do: as objects that the browser did not create, whose
+ * `toJSON` throws (bitwarden/clients#12060, keepassxc-browser#2298).
  */
 function likePasswordManager(): void {
   for (const name of ['create', 'get'] as const) {
@@ -31,7 +31,7 @@ function likePasswordManager(): void {
   }
 }
 
-/** Somebody's device, which has recognised them. */
+/** Adds a virtual authenticator that has already verified its user. */
 async function addAuthenticator(page: Page): Promise<void> {
   await page.addInitScript(likePasswordManager);
   await page.evaluate(likePasswordManager);
@@ -50,7 +50,7 @@ async function addAuthenticator(page: Page): Promise<void> {
 }
 
 export function signIn(world: () => { cluster: Cluster; people: People }): void {
-  test('what somebody has chosen for the page is neither the next one’s in that browser nor kept in their account', async () => {
+  test('preferences do not leak to the next user of a browser', async () => {
     const { cluster, people } = world();
     const settings = '{"another client":1}';
     const own = { theme: 'dark', language: '', quietFrom: '', quietTo: '' };
@@ -75,7 +75,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
     await first.context().close();
   });
 
-  test('somebody makes a passkey, comes in by it, and ends it', async () => {
+  test('a passkey signs the user in until it is revoked', async () => {
     const { cluster, people } = world();
     const page = await people.sit('', { baseURL: named(cluster.address(0)), path: '/settings' });
     await addAuthenticator(page);
@@ -99,7 +99,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
     await page.context().close();
   });
 
-  test('who is invited chooses a password or a passkey; a wrong password and a silent provider are said calmly', async () => {
+  test('invited users join with a password or passkey, and sign-in failures are explained', async () => {
     const { cluster, people } = world();
     const company = await cluster.company('Acme');
     const baseURL = named(company.address);
@@ -128,7 +128,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
       await ida.getByLabel('Password').fill('a sentence to remember');
       await ida.getByRole('button', { name: 'Sign in', exact: true }).click();
       await ida.getByRole('button', { name: 'Ida', exact: true }).waitFor();
-      // Whoever joins while somebody else is signed in comes in as themselves.
+      // A user who accepts an invitation while another user is signed in gets a session for the new account.
       await ida.goto(forKim);
       await ida.getByLabel('Password').fill('a third sentence');
       await ida.getByRole('button', { name: 'Join' }).click();

@@ -1,5 +1,5 @@
-// Promise web-loses-nothing: What is written in the web client is stored in the browser before it is sent, and arrives
-// once and in order, over reloads, dead routers and dead nodes.
+// Promise web-loses-nothing: The web client stores a message in the browser before sending it. Messages arrive once and
+// in order, despite reloads and crashes of routers and nodes.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.ts';
 import { field, hears, kept, type People, sees, textsOf, write } from './people.ts';
 
 export function talk(world: () => { cluster: Cluster; people: People }): void {
-  test('two people in two offices talk, edit, react and delete', async () => {
+  test('users in two offices see each other’s messages, edits, reactions and deletions', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('talk', ['alice', 'bob']);
     const path = `/rooms/${room}`;
@@ -40,7 +40,7 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     await Promise.all([alice.context().close(), bob.context().close()]);
   });
 
-  test('a room into which others have put somebody is marked until they have looked at it', async () => {
+  test('a room that a user was added to is marked as new until opened', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('surprise', ['alice', 'bob'], { visibility: 'VISIBILITY_PRIVATE' });
     const bob = await people.sit('bob');
@@ -51,7 +51,7 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     await bob.context().close();
   });
 
-  test('a link that was copied in another office opens here, also to a room that one is not in', async () => {
+  test('a room link from another office’s router opens in the same tab', async () => {
     const { cluster, people } = world();
     const [room, other] = [await cluster.room('offices', ['bob', 'alice']), await cluster.room('plans', ['bob'])];
     await cluster.say('bob', room, `See ${cluster.router(1)}/rooms/${other}`);
@@ -62,16 +62,16 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     await alice.context().close();
   });
 
-  test('what is written quickly arrives once and in order, and drafts survive a reload', async () => {
+  test('rapidly sent messages arrive once and in order across a reload', async () => {
     const { cluster, people } = world();
     const path = `/rooms/${await cluster.room('quick', ['alice', 'bob'])}`;
     const [alice, bob] = await Promise.all([people.sit('alice', { path }), people.sit('bob', { path, router: 1 })]);
     const wanted = Array.from({ length: 30 }, (_, at) => `line ${at}`);
     for (const text of wanted) await write(alice, text);
-    // A read waits for all writes before it, which a reload would give up.
+    // An IndexedDB read waits for all earlier writes, which a reload would abort.
     await kept(alice, 'unsent');
     await field(alice).pressSequentially('half a thought');
-    // In the middle of sending.
+    // Reloads while messages are still being sent.
     await alice.reload();
     await hears(bob, 'line 29');
     await hears(alice, 'line 29');
@@ -81,24 +81,24 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     await Promise.all([alice.context().close(), bob.context().close()]);
   });
 
-  test('a room opens where one stopped reading, and nothing jumps while history comes', async () => {
+  test('a room opens at the read mark, and does not jump while history loads', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('long', ['alice', 'bob']);
     const say = async (from: number, to: number): Promise<void> => {
-      for (let at = from; at < to; at++) await cluster.say('bob', room, `news ${at}`);
+      for (let at = from; at < to; at++) await cluster.say('bob', room, `item ${at}`);
     };
     await say(0, 150);
     const alice = await people.sit('alice', { path: `/rooms/${room}` });
     await alice.getByRole('button', { name: 'Jump to latest' }).click();
-    await hears(alice, 'news 149');
+    await hears(alice, 'item 149');
     await alice.locator('.room-link[aria-current]:not(.unread)').waitFor();
     await alice.goto('/browse');
     await say(150, 250);
     await alice.getByRole('link', { name: /long/ }).first().click();
     await alice.locator('.new-line').waitFor();
-    await sees(alice.getByText('news 150', { exact: true }));
-    // Rows come a few in each frame, until the screen is full.
-    await alice.getByText('news 175', { exact: true }).waitFor();
+    await sees(alice.getByText('item 150', { exact: true }));
+    // A few rows are rendered in each frame, until the screen is full.
+    await alice.getByText('item 175', { exact: true }).waitFor();
 
     const jumps = await alice.evaluate(async () => {
       const scroller = document.querySelector('.scroller') as HTMLElement;
@@ -113,9 +113,9 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
         scroller.scrollTop -= STEP;
         await drawn();
         const moved = (row?.getBoundingClientRect().top ?? 0) - before;
-        // The room's beginning was nearer than the estimated heights of its rows had said.
+        // The start of the room was closer than the estimated row heights suggested.
         if (scroller.scrollTop === 0 && moved >= 0 && moved < STEP) break;
-        // Where history is put in at that moment the step may be lost, and nothing moves.
+        // If history is inserted at the same moment, the scroll step may be lost, and nothing moves.
         if (row?.isConnected && moved !== 0 && Math.abs(moved - STEP) > 2) found.push(`${moved} px at step ${step}`);
       }
       return found;

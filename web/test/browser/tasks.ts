@@ -1,4 +1,4 @@
-// How long the page keeps somebody waiting: by the CPU time of its tasks, which does not depend on what else the machine does.
+// Measures responsiveness by the CPU time of the page's tasks, which does not depend on the machine's load.
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 
@@ -9,16 +9,16 @@ interface TraceEvent {
   args: { name?: string; data?: { frames?: { processId: number }[] } };
 }
 
-/** The longest task of the page's main thread while something is done, in milliseconds. */
+/** Returns the duration of the longest main-thread task during `action`, in milliseconds. */
 export async function longestTask(page: Page, act: () => Promise<unknown>): Promise<number> {
   const browser = page.context().browser();
   await browser?.startTracing(page, { categories: ['toplevel', 'disabled-by-default-devtools.timeline'] });
   await act();
   const { traceEvents } = JSON.parse(String(await browser?.stopTracing())) as { traceEvents: TraceEvent[] };
-  // Other tests have pages in the same browser.
+  // Finds this page's process, because other tests have pages in the same browser.
   const own = traceEvents.flatMap(({ args }) => args?.data?.frames ?? [])[0]?.processId;
   const main = traceEvents.find(({ pid, args }) => pid === own && args?.name === 'CrRendererMain');
   const tasks = traceEvents.filter(({ pid, tid, tdur }) => tdur && pid === own && tid === main?.tid);
-  assert.ok(tasks.length > 0, 'the trace has the page’s tasks');
+  assert.ok(tasks.length > 0, 'the trace contains the page’s tasks');
   return tasks.reduce((longest, { tdur = 0 }) => Math.max(longest, tdur / 1000), 0);
 }

@@ -10,7 +10,7 @@ async function makeGroup(cluster: Cluster, name: string, members: string[]): Pro
 }
 
 export function threads(world: () => { cluster: Cluster; people: People }): void {
-  test('a thread goes on beside its room, and the room tells of it', async () => {
+  test('replies appear in the side panel, and the room shows their count', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('threads', ['alice', 'bob', 'carol']);
     const path = `/rooms/${room}`;
@@ -26,7 +26,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await reply.fill('I do');
     await reply.press('Enter');
 
-    // The one who asked is told of it above the field, and answers beside the room.
+    // The thread's author sees a hint above the composer, and replies in the side panel.
     await alice.getByRole('button', { name: /^New reply .*Who has the key/ }).waitFor();
     await bob.locator('.thread .message[data-seq]', { hasText: 'I do' }).waitFor();
     await reply.press('ArrowUp');
@@ -41,7 +41,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await bob.locator('.thread .message', { hasText: 'Thanks' }).waitFor();
     await hears(bob, 'another matter');
     await bob.getByRole('button', { name: '2 replies' }).waitFor();
-    // Whoever is not in it sees only how many there are, and the room is read without them.
+    // A user outside the thread sees only the reply count, and the room counts as read without the replies.
     await cluster.readToEnd('carol', room);
     assert.deepEqual(await carol.locator('.message .text').allInnerTexts(), ['Who has the key?', 'another matter']);
     await carol.getByRole('button', { name: '2 replies 2 new' }).click();
@@ -60,11 +60,11 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await Promise.all([alice, bob, carol].map(page => page.context().close()));
   });
 
-  test('on a phone a link to a reply opens its thread, where it is read', async () => {
+  test('a link to a reply opens its thread on a phone and marks it as read', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('long thread', ['alice', 'bob']);
     const root = await cluster.say('alice', room, 'Ideas?');
-    // More than the room reads at first.
+    // More replies than the room loads initially.
     const replies = 45;
     await Promise.all(
       Array.from({ length: replies }, (_, at) =>
@@ -79,7 +79,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     assert.equal(await alice.locator('.message').count(), 1);
     assert.equal(await alice.locator('.new-replies').count(), 0);
 
-    // A draft of a reply leads back into its thread.
+    // A reply's draft reopens its thread.
     await alice.getByRole('button', { name: `${replies} replies` }).tap();
     const reply = alice.getByRole('textbox', { name: 'Reply' });
     await reply.fill('One more');
@@ -89,7 +89,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await alice.context().close();
   });
 
-  test('@ offers people and groups, and whoever is in the group is told', async () => {
+  test('@ suggests users and groups, and group members are notified', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('groups', ['alice', 'bob', 'carol']);
     await makeGroup(cluster, 'Field service', ['bob']);

@@ -1,7 +1,7 @@
-// On a phone: taps, long presses, and a keyboard that takes half of the screen.
+// Tests on a phone: taps, long presses, and an on-screen keyboard that covers half of the screen.
 //
-// Promise web-works-everywhere: One reacts and replies by touch, by keyboard alone from the sign-in on, and writes by
-// input methods.
+// Promise web-works-everywhere: Users can react and reply by touch, use only the keyboard from sign-in onwards, and
+// type with input methods.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -9,10 +9,10 @@ import type { Locator, Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 import { field, hears, type People, PHONE, sees } from './people.ts';
 
-/** What is left above the keyboard. */
+/** The viewport that remains above the on-screen keyboard. */
 const ABOVE_KEYS = { width: 390, height: 420 };
 
-/** Keeps a finger on something until the page has answered. */
+/** Touches `target` until `result` appears. */
 async function press(target: Locator, answer: Locator): Promise<void> {
   const page = target.page();
   const { x = 0, y = 0, height = 0 } = (await target.boundingBox()) ?? {};
@@ -30,7 +30,7 @@ export async function choose(page: Page, row: Locator, item: string): Promise<vo
 }
 
 export function touch(world: () => { cluster: Cluster; people: People }): void {
-  test('a finger reacts to a message, and what one sends is seen as a whole above the keyboard', async () => {
+  test('reactions work by touch, and sent messages stay visible above the keyboard', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('fingers', ['alice', 'bob']);
     await cluster.fill('bob', room, 'cake', 30);
@@ -45,7 +45,7 @@ export function touch(world: () => { cluster: Cluster; people: People }): void {
     const above = alice.locator('.message[data-seq="25"]');
     await press(above.locator('.text'), above.getByRole('toolbar'));
 
-    assert.equal((await cluster.history('bob', room)).at(-1)?.kind, 'reaction', 'a long press takes nothing back');
+    assert.equal((await cluster.history('bob', room)).at(-1)?.kind, 'reaction', 'a long press does not remove the reaction');
 
     await field(alice).tap();
     await alice.getByRole('toolbar').waitFor({ state: 'detached' });
@@ -56,14 +56,14 @@ export function touch(world: () => { cluster: Cluster; people: People }): void {
       await alice.getByRole('button', { name: 'Send' }).tap();
       await sees(alice.locator('.message[data-seq]', { hasText: text }));
     }
-    // Enter begins a new line there, and what one answers stays in sight.
+    // On a phone, Enter starts a new line, and the latest message stays visible.
     await alice.keyboard.type('a\nb\nc\nd');
     assert.equal(await field(alice).inputValue(), 'a\nb\nc\nd');
     await sees(alice.locator('.message[data-seq]', { hasText: 'three' }));
     await alice.context().close();
   });
 
-  test('a finger replies, edits and pins, and nothing counts as read behind the thread', async () => {
+  test('replying, editing and pinning work by touch, and covered messages stay unread', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('thumbs', ['alice', 'bob']);
     await cluster.say('bob', room, 'Who drives?');
@@ -85,13 +85,13 @@ export function touch(world: () => { cluster: Cluster; people: People }): void {
 
     await cluster.say('bob', room, 'unseen');
     await alice.locator('.room-main .message', { hasText: 'unseen' }).waitFor({ state: 'attached' });
-    // What is read is told after a moment.
+    // Waits for the delayed read mark.
     await alice.waitForTimeout(700);
     assert.equal(await cluster.unread('alice', room), 1);
     await alice.getByRole('button', { name: 'Close' }).tap();
     await alice.locator('.room-link[aria-current]:not(.unread)').waitFor({ state: 'attached' });
 
-    // A pin leads to its message each time, and out of the way.
+    // Tapping a pin opens its message and closes the panel, also the second time.
     for (let time = 0; time < 2; time++) {
       await alice.getByRole('button', { name: 'Pinned messages' }).tap();
       await alice.locator('.excerpts .text').tap();
@@ -99,7 +99,7 @@ export function touch(world: () => { cluster: Cluster; people: People }): void {
       await sees(alice.locator('.message.sought'));
     }
 
-    // Back closes what covers the room, and stays in the room.
+    // Back closes the panel, and stays in the room.
     await alice.getByRole('button', { name: 'Pinned messages' }).tap();
     await alice.locator('.panel').waitFor();
     await alice.goBack();

@@ -1,4 +1,4 @@
-// Debian's WebKit, which is Safari's engine, driven by the W3C's WebDriver. It has no mode without a display: Xvfb is one.
+// Drives Debian's WebKit, Safari's engine, through W3C WebDriver. It has no headless mode, so it runs in Xvfb.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync } from 'node:fs';
@@ -10,10 +10,10 @@ import { setTimeout as wait } from 'node:timers/promises';
 
 const DRIVER = '/usr/bin/WebKitWebDriver';
 const DISPLAY = '/usr/bin/Xvfb';
-/** Under this name elements go over the wire. */
+/** The JSON key of element references in the WebDriver protocol. */
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf';
 
-/** The machine may be full. */
+/** Generous, because the machine may be overloaded. */
 const PATIENCE_MS = 120_000;
 const MOST_TRIES = 5;
 const MOVED = /stale element|click intercepted|not interactable/;
@@ -63,27 +63,27 @@ export class WebKit {
     }
   }
 
-  /** Waits until a selector finds an element with a text in it: the last one of them. */
+  /** Waits for an element that matches `selector` and contains `text`, and returns the last match. */
   async shows(selector: string, text = ''): Promise<Element> {
     const script = `const [selector, text] = arguments;
       return new Promise(resolve => {
-        const look = () => {
-          const found = [...document.querySelectorAll(selector)].findLast(one => one.textContent.includes(text));
+        const check = () => {
+          const found = [...document.querySelectorAll(selector)].findLast(node => node.textContent.includes(text));
           if (!found) return;
           changes.disconnect();
-          document.removeEventListener('focusin', look);
+          document.removeEventListener('focusin', check);
           resolve(found);
         };
-        const changes = new MutationObserver(look);
+        const changes = new MutationObserver(check);
         changes.observe(document, { childList: true, subtree: true, characterData: true, attributes: true });
-        // To take the focus changes nothing of the document.
-        document.addEventListener('focusin', look);
-        look();
+        // A focus change does not mutate the document.
+        document.addEventListener('focusin', check);
+        check();
       });`;
     return ask<Element>(`${this.session}/execute/sync`, { script, args: [selector, text] });
   }
 
-  /** What is drawn anew between the look and the click is looked for again. */
+  /** Clicks an element, and retries if it is rendered again between the lookup and the click. */
   async click(selector: string, text?: string): Promise<void> {
     for (;;) {
       const { [ELEMENT]: element } = await this.shows(selector, text);
@@ -95,7 +95,10 @@ export class WebKit {
     }
   }
 
-  /** Follows a link in a list that others change: the driver clicks where the link was a moment before, which may be another one by then. */
+  /**
+   * Clicks a link in a list that other tests change. The driver clicks the link's earlier position, which another link
+   * may have taken, so this retries.
+   */
   async follow(path: string): Promise<void> {
     const here = { script: 'return location.pathname', args: [] };
     for (let tries = 0; tries < 10; tries++) {
@@ -105,22 +108,25 @@ export class WebKit {
     throw new Error(`the link to ${path} leads elsewhere`);
   }
 
-  /** Chooses a file in a field for files. */
+  /** Selects a file in a file input. */
   async choose(selector: string, path: string): Promise<void> {
     await ask(`${this.session}/element/${(await this.shows(selector))[ELEMENT]}/value`, { text: path });
   }
 
-  /** What a finger does, as pages hear of it: it has left before it clicks. The driver itself makes a mouse of any finger. */
+  /**
+   * Dispatches the events of a tap, in which the pointer leaves before the click. The driver itself reports every touch
+   * as a mouse event.
+   */
   async tap(selector: string, text?: string): Promise<void> {
     const script = `const [element] = arguments;
-      const tell = (to, type, bubbles) => to.dispatchEvent(new PointerEvent(type, { pointerType: 'touch', bubbles }));
-      for (const type of ['pointerover', 'pointerdown', 'pointerup', 'pointerout']) tell(element, type, true);
-      for (let at = element; at; at = at.parentElement) tell(at, 'pointerleave', false);
+      const fire = (to, type, bubbles) => to.dispatchEvent(new PointerEvent(type, { pointerType: 'touch', bubbles }));
+      for (const type of ['pointerover', 'pointerdown', 'pointerup', 'pointerout']) fire(element, type, true);
+      for (let at = element; at; at = at.parentElement) fire(at, 'pointerleave', false);
       element.click();`;
     await ask(`${this.session}/execute/sync`, { script, args: [await this.shows(selector, text)] });
   }
 
-  /** Types letters, and keys by the numbers that WebDriver has for them; those in `held` stay down meanwhile. */
+  /** Types characters and WebDriver key codes, while holding down the keys in `held`. */
   async type(text: string, held = ''): Promise<void> {
     const down = [...held].map(value => ({ type: 'keyDown', value }));
     const up = [...held].map(value => ({ type: 'keyUp', value }));
@@ -146,7 +152,10 @@ async function ask<Answer>(address: string, body: object): Promise<Answer> {
   return value;
 }
 
-/** The driver takes no port of the system's choice, and somebody else may take it before. */
+/**
+ * Starts the driver on a free port. The driver does not accept port 0, so this retries if another process takes the
+ * port first.
+ */
 async function startDriver(env: NodeJS.ProcessEnv, children: ChildProcess[]): Promise<string> {
   for (let tries = 0; tries < MOST_TRIES; tries++) {
     const port = await freePort();

@@ -1,6 +1,6 @@
-// The main ways in WebKit, as they are on an iPhone and in Safari.
+// Tests the main workflows in WebKit, the engine of Safari and of iPhones.
 //
-// Promise web-works-everywhere: The web client's main ways work in WebKit and Firefox, too.
+// Promise web-works-everywhere: The web client's main workflows also work in WebKit and Firefox.
 
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
@@ -14,7 +14,7 @@ const MESSAGE = '.message[data-seq]';
 
 export function webkit(world: () => { cluster: Cluster }): void {
   const skip = missing && `there is no ${missing}`;
-  test('in WebKit people sign in, write, edit, react, send files and search', { skip }, async () => {
+  test('sign-in, sending, editing, reactions, files and search work in WebKit', { skip }, async () => {
     const { cluster } = world();
     const room = await cluster.room('webkit', ['carol', 'bob']);
     await cluster.say('carol', room, 'Which walnut table?');

@@ -9,7 +9,7 @@ import type { Cluster } from '../cluster.ts';
 import { hears, type People, PHONE } from '../people.ts';
 import { button, linkTo } from '../sidebar.ts';
 
-/** The address of the tab that something opens, which must have no hold on the page. */
+/** Returns the URL of the tab that `action` opens, and checks that the tab has no `opener` reference to the page. */
 async function opened(page: Page, act: () => Promise<void>): Promise<string> {
   const [tab] = await Promise.all([page.context().waitForEvent('page'), act()]);
   await tab.getByText('a meeting').waitFor();
@@ -19,7 +19,7 @@ async function opened(page: Page, act: () => Promise<void>): Promise<string> {
 }
 
 export function calls(world: () => { cluster: Cluster; people: People }): void {
-  test('a call rings on a phone, and leads both into the same meeting', async context => {
+  test('a call rings on a phone, and both users join the same meeting', async context => {
     const { cluster, people } = world();
     const provider = createServer((_, answer) => answer.end('a meeting'))
       .listen(0, '127.0.0.1')
@@ -48,10 +48,10 @@ export function calls(world: () => { cluster: Cluster; people: People }): void {
     await hears(cleo, 'Joined: cleo, cato');
     await ringing.waitFor({ state: 'detached' });
 
-    // It also rings for who has the talk before their eyes.
+    // The call also rings for a user who has the conversation open.
     await linkTo(cato, room.id).tap();
     await hears(cato, 'Beigetreten');
-    // Safari opens no tab a second after the click.
+    // Simulates Safari, which blocks a new tab if a second has passed since the click.
     await cleo.evaluate(() => {
       window.open = () => null;
     });

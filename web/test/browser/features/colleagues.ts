@@ -1,4 +1,4 @@
-// The directory, faces, custom groups and custom emoji.
+// The directory, avatars, custom groups and custom emoji.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
@@ -12,7 +12,7 @@ const tile = (page: Page, hasText: string): Locator => page.locator('.tiles > li
 const picture = (page: Page): Locator => page.locator('.picture-choice input[type=file]');
 
 export function colleagues(world: () => { cluster: Cluster; people: People }): void {
-  test('the directory finds colleagues by office and title, with a face that an operator can remove', async () => {
+  test('the directory finds users by office and title, and an operator can remove avatars', async () => {
     const { cluster, people } = world();
     const profile = { office: 'Tromsø', timeZone: 'Asia/Tokyo' };
     await cluster.call('yara', 'PersonService/SetProfile', { ...profile, name: 'Yara Holm', title: 'Glaciologist' });
@@ -46,7 +46,7 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     for (const page of [yara, operator]) await page.context().close();
   });
 
-  test('colleagues make a group and an emoji, use both in a room, and take them away', async () => {
+  test('custom groups and emoji can be created, used and deleted', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('kayaks', ['ulla']);
     const veit = await people.sit('veit', { path: `/rooms/${room}`, router: 1 });

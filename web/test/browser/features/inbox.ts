@@ -5,7 +5,7 @@ import { hears, type People, write } from '../people.ts';
 import { button, linkTo } from '../sidebar.ts';
 
 export function inbox(world: () => { cluster: Cluster; people: People }): void {
-  test('the sidebar counts replies in one’s threads and what waits to be confirmed, and the inbox leads to the thread', async () => {
+  test('the inbox counts thread replies and confirmation requests, and links to the thread', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('questions', ['ines', 'ivo']);
     const reply = (person: string, root: number, text: string) =>
@@ -16,7 +16,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     ];
     await reply('ines', joined, 'Monday');
     await reply('ivo', joined, 'Monday is full');
-    // She has read the room to its end, which does not show the reply.
+    // She has marked the whole room as read, but the room does not show thread replies.
     await cluster.call('ines', 'MessageService/MarkRead', { room, seq: '999' });
     const ines = await people.sit('ines', { path: '/mentions' });
     const counts = (count: number) => ines.getByRole('link', { name: `Inbox ${count} unread` }).waitFor();
@@ -31,7 +31,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await cluster.call('ivo', 'MessageService/AskAcknowledgement', { room, seq: String(other), due });
     await counts(3);
     await ines.getByText('Fire drill at noon').waitFor();
-    // Neither reading the room nor loading the page anew reads the replies.
+    // Neither opening the room nor reloading the page marks the replies as read.
     await linkTo(ines, room).click();
     const news = ines.getByRole('button', { name: '2 new replies to' });
     await news.waitFor();
@@ -46,7 +46,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await ines.context().close();
   });
 
-  test('mentions are worked off one by one, and their room stays unread', async () => {
+  test('marking mentions as read leaves their room unread', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('help desk', ['ivo', 'isa']);
     await cluster.fill('ivo', room, 'chatter', 60);
@@ -68,7 +68,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await isa.context().close();
   });
 
-  test('a room that another device marks as unread is so in the sidebar until it is opened, and another is read, muted and left from there', async () => {
+  test('a room marked unread on another device stays unread until opened', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('for later', ['ulla', 'ivo']);
     const seq = String(await cluster.say('ivo', room, 'Call me'));
@@ -102,7 +102,7 @@ export function inbox(world: () => { cluster: Cluster; people: People }): void {
     await ulla.context().close();
   });
 
-  test('the sidebar offers notifications once somebody has written, and never again after their answer', async () => {
+  test('notifications are offered after the first message, and not again once declined', async () => {
     const { cluster, people } = world();
     const otto = await people.sit('otto', {
       path: `/rooms/${await cluster.room('offer', ['otto'])}`,

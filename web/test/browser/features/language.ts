@@ -5,7 +5,7 @@ import { type People, PHONE } from '../people.ts';
 import { button } from '../sidebar.ts';
 
 export function language(world: () => { cluster: Cluster; people: People }): void {
-  test('a browser keeps the words of its own language only, and speaks another where these can’t be had', async () => {
+  test('only the user’s language is cached, and another is used if it fails to load', async () => {
     const { cluster, people } = world();
     await cluster.room('Lager', ['dora']);
     const dora = await people.sit('dora', { ...PHONE, locale: 'de-DE' });

@@ -5,7 +5,7 @@ import { field, hears, type People, write } from '../people.ts';
 import { button } from '../sidebar.ts';
 
 export function mentions(world: () => { cluster: Cluster; people: People }): void {
-  test('nothing goes out by surprise: not half a block of code, a call to a crowd, or one to somebody who is not there', async () => {
+  test('the composer asks before mentioning a large room or a non-member', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('town hall', ['mika']);
     const join = (_: unknown, at: number) => cluster.call(`townie${at}`, 'RoomService/JoinRoom', { room });

@@ -5,7 +5,7 @@ import { hears, type People, write } from '../people.ts';
 import { button, pick, section } from '../sidebar.ts';
 
 export function notes(world: () => { cluster: Cluster; people: People }): void {
-  test('choosing oneself opens the same notes in the sidebar from everywhere, and a search finds their files', async () => {
+  test('notes to self open the same searchable conversation from every entry point', async () => {
     const { cluster, people } = world();
     await cluster.person('nuria');
     const nuria = await people.sit('nuria');

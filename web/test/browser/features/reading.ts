@@ -1,4 +1,4 @@
-// Following threads, rooms where only owners post, long texts and pictures.
+// Followed threads, rooms in which only owners can post, long messages and the image viewer.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
@@ -9,7 +9,7 @@ import { button } from '../sidebar.ts';
 import { choose } from '../touch.ts';
 
 export function reading(world: () => { cluster: Cluster; people: People }): void {
-  test('reading along: a followed thread reaches the inbox, a reply the room, and where only owners post one still replies', async () => {
+  test('followed threads reach the inbox, and replies work in owner-only rooms', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('notices', ['rolf', 'runa']);
     const threadSeq = String(await cluster.say('rolf', room, 'The lift is out'));
@@ -51,7 +51,7 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
     await runa.context().close();
   });
 
-  test('reading on a phone: a log unfolds in its place, pictures are leafed through, and Back closes one thing at a time', async () => {
+  test('long messages expand in place, and images can be browsed on a phone', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('site diary', ['rolf', 'runa']);
     const seq = await cluster.say('rolf', room, `\`\`\`\n${'disk is full\n'.repeat(80)}\`\`\``);
@@ -62,7 +62,7 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
     await button(runa, 'Show all').tap();
     await button(runa, 'Jump to latest').waitFor();
     const whole = await log.boundingBox();
-    assert.ok(folded && whole && whole.height > 3 * folded.height && whole.y > 0, 'its beginning stays in sight');
+    assert.ok(folded && whole && whole.height > 3 * folded.height && whole.y > 0, 'the top of the message stays visible');
     await button(runa, 'Show less').tap();
 
     const buffer = await readFile('test/pictures/rooms-phone.png');

@@ -9,9 +9,9 @@ import { Recorder } from '../recorder.ts';
 const FILE = '../loadtest/src/users/worker/web/recording.txt';
 const REWRITE = 'RECORDING=write web/run.sh test browser recording';
 const IS_WRITING = process.env.RECORDING === 'write';
-/** How long an expected frame may take. */
+/** The timeout for an expected frame. */
 const TIMEOUT_MS = 15_000;
-/** A new recording cannot know what to wait for, so it requires a longer silence. */
+/** When writing a new recording, the expected frames are unknown, so the page must be idle for longer. */
 const POLLS_WHEN_WRITING = 30;
 /** Fields whose values simulated users supply. `recording.rs`, next to the file, has the same placeholders. */
 const PLACEHOLDERS: Record<string, string> = {

@@ -6,10 +6,10 @@ import { field, hears, type People, PHONE, write } from '../people.ts';
 import { button, linkTo, pick, section } from '../sidebar.ts';
 import { choose } from '../touch.ts';
 
-declare const told: { body: string }[];
+declare const caughtNotifications: { body: string }[];
 
 export function roomChanges(world: () => { cluster: Cluster; people: People }): void {
-  test('a group talk is begun by keyboard, stands in the sidebar with the direct ones, grows, is left and is named', async () => {
+  test('a group DM can be created, extended, left and converted to a room', async () => {
     const { cluster, people } = world();
     await Promise.all(['gesa', 'gunnar', 'gwen', 'gyula'].map(name => cluster.person(name)));
     const gesa = await people.sit('gesa');
@@ -34,7 +34,7 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     const talk = section(gwen, 'Direct messages').getByRole('link', { name: 'gesa, gunnar' });
     await talk.waitFor();
     await write(gesa, 'Lunch?');
-    await gwen.waitForFunction(() => told[0]?.body === 'Lunch?');
+    await gwen.waitForFunction(() => caughtNotifications[0]?.body === 'Lunch?');
     await talk.tap();
     await hears(gwen, 'Lunch?');
     assert.equal(await gwen.getByText('between us').count(), 0);
@@ -42,7 +42,7 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await choose(gwen, gwen.locator('.message[data-seq]', { hasText: 'Lunch?' }), 'Forward');
     await gwen.getByRole('combobox').fill('gunnar');
     await gwen.keyboard.press('Enter');
-    assert.equal(await gwen.locator('.forward-target .name').innerText(), 'gunnar', 'the person comes before the talk');
+    assert.equal(await gwen.locator('.forward-target .name').innerText(), 'gunnar', 'the user is listed before the group DM');
     await button(gwen, 'Cancel').tap();
 
     await button(gwen, '3 members').tap();
@@ -59,7 +59,7 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await Promise.all([gesa, gwen].map(page => page.context().close()));
   });
 
-  test('a team that is invited into a new private room reads what was written before', async () => {
+  test('members invited to a new private room can read earlier messages', async () => {
     const { cluster, people } = world();
     const person = await cluster.person('otto');
     const olga = await people.sit('olga');
@@ -77,7 +77,7 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await olga.context().close();
   });
 
-  test('members see a room renamed, made private, shared, archived out of the sidebar and brought back', async () => {
+  test('members see a room being renamed, made private, archived and unarchived', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('fair', ['rosa', 'rudi']);
     const path = `/rooms/${room}`;
@@ -100,13 +100,14 @@ export function roomChanges(world: () => { cluster: Cluster; people: People }): 
     await button(rosa, 'Save').tap();
     await linkTo(rudi, room).getByText('spring fair').waitFor();
     await rudi.getByText('rosa renamed this room to spring fair').waitFor();
-    // Once her own page has the new name, it also has the earlier restriction, whose arrival would reset the checkbox.
+    // Waits for the new name on her own page. By then the earlier restriction has arrived too, so it cannot reset the
+    // checkbox.
     await linkTo(rosa, room).getByText('spring fair').waitFor({ state: 'attached' });
     await rosa.getByLabel('Only owners can post').uncheck();
     await field(rudi).waitFor();
     await button(rudi, '2 members').click();
     await button(rudi, 'Leave room').waitFor();
-    assert.equal(await button(rudi, 'Rename').count(), 0, 'it is for owners');
+    assert.equal(await button(rudi, 'Rename').count(), 0, 'only owners can rename');
     for (const [change, line] of [
       ['Make private', 'made this room private'],
       ['Share history', 'shared the message history'],

@@ -8,7 +8,7 @@ const KINDS = ['customer', 'event', 'help', 'office', 'project', 'release', 'sit
 const OF_EACH = 25;
 
 export function sections(world: () => { cluster: Cluster; people: People }): void {
-  test('200 rooms are sorted into sections of the sidebar by mouse, keys and touch, the same on all devices', async () => {
+  test('sidebar sections with 200 rooms stay in sync across devices', async () => {
     const { cluster, people } = world();
     const make = (name: string, ...others: string[]) =>
       cluster.room(name, ['selma', ...others], { visibility: 'VISIBILITY_PRIVATE' });
@@ -25,7 +25,7 @@ export function sections(world: () => { cluster: Cluster; people: People }): voi
     });
     const more = button(phone, '1 more unread, 1 for you');
     const [sign, list] = [await more.boundingBox(), await phone.locator('.room-lists nav').boundingBox()];
-    assert.ok(sign && list && sign.y >= list.y + list.height, 'it covers no room');
+    assert.ok(sign && list && sign.y >= list.y + list.height, 'the unread indicator covers no room');
     await more.tap();
     await phone.locator('.out-of-sight').waitFor({ state: 'detached' });
 
@@ -40,7 +40,7 @@ export function sections(world: () => { cluster: Cluster; people: People }): voi
     await section(phone, 'Projects').waitFor();
     assert.equal(await section(phone, 'Projects').getByRole('link').count(), OF_EACH);
 
-    // Each of these changes is made before the account has the one before.
+    // Each of these changes is made before the previous change has been saved to the account.
     await desk.evaluate(() => {
       for (const fold of document.querySelectorAll<HTMLElement>('.fold')) fold.click();
     });
@@ -60,7 +60,7 @@ export function sections(world: () => { cluster: Cluster; people: People }): voi
     await linkTo(section(desk, 'Rooms'), first).waitFor();
     await linkTo(desk, last).click({ button: 'right', position: { x: 40, y: 10 } });
     const [menu, row] = [await desk.getByRole('dialog').boundingBox(), await linkTo(desk, last).boundingBox()];
-    assert.ok(menu && row && Math.hypot(menu.x - row.x - 40, menu.y - row.y - 10) < 2, 'it opens at the pointer');
+    assert.ok(menu && row && Math.hypot(menu.x - row.x - 40, menu.y - row.y - 10) < 2, 'the menu opens at the pointer');
     await desk.getByRole('menuitem', { name: 'Mark as read' }).click();
     await section(phone, 'Unread').waitFor({ state: 'detached' });
 

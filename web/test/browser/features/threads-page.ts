@@ -6,7 +6,7 @@ import { type People, PHONE } from '../people.ts';
 import { button } from '../sidebar.ts';
 
 export function threadsPage(world: () => { cluster: Cluster; people: People }): void {
-  test('the sidebar leads to followed threads, which are live, and are opened, read and unfollowed on all devices', async () => {
+  test('the threads page updates live and syncs read state across devices', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('removal', ['thea', 'timo']);
     const reply = async (person: string, root: number, text: string): Promise<string> => {

@@ -1,4 +1,4 @@
-// What people type from habit: first names, rooms after # and slash commands.
+// Shortcuts that users type from habit: @ with a first name, # with a room name, and slash commands.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { faultsOf } from '../access.ts';
@@ -7,7 +7,7 @@ import { field, hears, type People, write } from '../people.ts';
 import { button } from '../sidebar.ts';
 
 export function typing(world: () => { cluster: Cluster; people: People }): void {
-  test('typed names: a first name mentions its one bearer, a doubtful one asks, and a room becomes a link', async () => {
+  test('typed names become mentions or room links, with a prompt if ambiguous', async () => {
     const { cluster, people } = world();
     const names = { ty1: 'Yara Holt', ty2: 'Yves Amann', ty3: 'Yves Brandt', ty4: 'Yara Zeller' };
     for (const [person, name] of Object.entries(names))
@@ -44,7 +44,7 @@ export function typing(world: () => { cluster: Cluster; people: People }): void 
     await tyra.context().close();
   });
 
-  test('typed commands do their work, keep their text if they fail, and are never sent unasked', async context => {
+  test('slash commands run, and are only sent as text on request', async context => {
     const { cluster, people } = world();
     await cluster.call('ty5', 'PersonService/SetProfile', { name: 'Yusuf Kaya' });
     const room = await cluster.room('slashes', ['tyra']);

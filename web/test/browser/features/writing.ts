@@ -1,4 +1,4 @@
-// Formatting, forwarding, sending later and confirming, by mouse, finger and keyboard.
+// Formatting, forwarding, scheduling and read confirmations, by mouse, touch and keyboard.
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
@@ -22,7 +22,10 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
   const said = async (room: string): Promise<string[]> =>
     (await world().cluster.history('wim', room)).flatMap(({ text }) => text ?? []);
 
-  /** Archives a room before a message's time has come. Where the machine was too slow for that, it is given twice as long. */
+  /**
+   * Schedules a message, and archives the room before the message is due. If the machine was too slow, retries with
+   * twice the delay.
+   */
   const scheduleAndArchive = async (room: string, words: string): Promise<void> => {
     const { cluster } = world();
     for (let aheadMs = 1000; ; aheadMs *= 2) {
@@ -39,7 +42,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     }
   };
 
-  test('writing by buttons on a phone: bold words, a list, a link and a pasted table show before they are sent', async () => {
+  test('formatting applied on a phone is previewed as it will be sent', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('buttons', ['wanda', 'wim']);
     const wanda = await people.sit('wanda', { path: `/rooms/${room}`, ...PHONE });
@@ -75,7 +78,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.context().close();
   });
 
-  test('writing code and links: code is coloured and copied, and a link shows its message only to who may read it', async () => {
+  test('code is highlighted, and linked messages are previewed only with access', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('links', ['wanda', 'wim']);
     const secret = { visibility: 'VISIBILITY_PRIVATE' };
@@ -127,7 +130,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.context().close();
   });
 
-  test('writing on: a quote keeps the draft, and a forward warns, keeps its comment and mentions nobody', async () => {
+  test('quoting and forwarding keep the user’s text and mention no one', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('board', ['wim', 'wanda'], { visibility: 'VISIBILITY_PRIVATE' });
     await cluster.call('wes', 'PersonService/SetProfile', { name: 'Wes Adler' });
@@ -156,7 +159,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await forward();
     await button(wanda, 'Forward').click();
     await wanda.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.ok(wanda.url().endsWith(room), 'she stays where she was reading');
+    assert.ok(wanda.url().endsWith(room), 'forwarding does not leave the room');
     await wanda.locator('.room-link', { hasText: 'Wes Adler' }).click();
     await hears(wanda, 'For your plans');
     const direct = wanda.url().split('/').at(-1) ?? '';
@@ -183,7 +186,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.context().close();
   });
 
-  test('writing done: who reacted is named, a mark as unread holds until one is back, and an archive takes no changes', async () => {
+  test('the message menu marks as unread, and offers no changes in an archived room', async () => {
     const { cluster, people } = world();
     const [room, other] = [
       await cluster.room('marks', ['wanda', 'wim', 'wes']),
@@ -220,7 +223,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.context().close();
   });
 
-  test('writing for later: in the other’s morning, changed, cancelled, sent now and refused, with no word lost', async () => {
+  test('scheduled messages can be edited, cancelled or sent now without losing text', async () => {
     const { cluster, people } = world();
     await cluster.call('wim', 'PersonService/SetProfile', { name: 'wim', timeZone: 'Asia/Kolkata' });
     const room = await cluster.room('later', ['wanda', 'wim']);
@@ -248,7 +251,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await time.fill(suggested);
     await button(wanda, 'Schedule').click();
     await wanda.getByText('2 messages are scheduled').waitFor();
-    assert.equal(await wanda.locator('.rows [data-seq]').count(), 2, 'the room shows only how it began');
+    assert.equal(await wanda.locator('.rows [data-seq]').count(), 2, 'the room shows only its initial system messages');
     await field(wanda).fill('half a sentence');
     await wanda.getByRole('link', { name: 'View', exact: true }).click();
 
@@ -277,7 +280,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.context().close();
   });
 
-  test('writing what must be confirmed: the request outlives a reload, and its writer sees each answer come', async () => {
+  test('a read confirmation request survives a reload, and shows responses live', async () => {
     const { cluster, people } = world();
     const room = await cluster.room('safety', ['wanda', 'wim', 'wes']);
     const path = `/rooms/${room}`;
