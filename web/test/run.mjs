@@ -13,13 +13,13 @@ import { begin, end, ended, finished, started } from './report.mjs';
 
 const BUILT = 'node_modules/.tests';
 const FIRST_VISIT = 100_000;
-/** Of each answer, as a router sends them by HTTP/1.1. */
+/** The size of each response's headers in bytes, as a router sends them over HTTP/1.1. */
 const HEADERS = 750;
 const [, , wanted = '', word] = process.argv;
 const pattern = process.env.ONLY_TEST ? `^${process.env.ONLY_TEST.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}$` : word;
 begin();
 
-/** Runs a static check, which returns what is wrong. */
+/** Runs a static check, which returns an error message, or an empty string on success. */
 async function holds(name, check) {
   if (wanted !== 'lint' && !name.includes(wanted)) return;
   started(name);
@@ -32,7 +32,10 @@ const command = (program, ...options) => {
   return status === 0 ? '' : stdout + stderr;
 };
 
-/** What the files of a folder hold. Compressed ones are taken for their content: other releases of Node pack it otherwise. */
+/**
+ * Returns the contents of a folder's files by path. Compressed files are decompressed, because their bytes differ
+ * between Node releases.
+ */
 const contents = folder =>
   new Map(
     readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -46,11 +49,11 @@ const unpacked = path => {
   return path.endsWith('.gz') ? gunzipSync(bytes) : bytes;
 };
 
-await holds('types fit', () => command('npx', 'tsc', '-p', '.'));
-await holds('the linter and the formatter find nothing', () =>
+await holds('the types check', () => command('npx', 'tsc', '-p', '.'));
+await holds('the linter and the formatter report no problems', () =>
   command('npx', 'biome', 'check', '--error-on-warnings', '.'),
 );
-await holds('the built files are those of this source', async () => {
+await holds('the built files in dist match the source', async () => {
   const anew = `${BUILT}/dist`;
   await build({ logLevel: 'error', build: { outDir: anew, emptyOutDir: true } });
   const [kept, made] = [contents('dist'), contents(anew)];
@@ -58,9 +61,9 @@ await holds('the built files are those of this source', async () => {
   return other.length ? `rebuild with \`make web\`: ${other.join(', ')} differ` : '';
 });
 
-await holds('the first visit takes less than 100 kB on the wire until a room can be used', () => {
-  // All that the service worker keeps, in the language with the longest words: more than anybody's browser reads before the first room is there.
-  // The chunk `writing` follows after the sign-in, and is not counted.
+await holds('the first visit transfers less than 100 kB', () => {
+  // Counts everything that the service worker caches, with the largest language. That is more than any browser loads
+  // before it shows the first room. The `writing` chunk loads after sign-in, and is not counted.
   const kept = name => JSON.parse(new RegExp(`${name} = (.*);`).exec(readFileSync('dist/sw.js', 'utf8'))[1]);
   const beside = ['/sw.js', '/again.js', '/manifest.webmanifest'];
   const bytesWith = words =>
@@ -70,15 +73,15 @@ await holds('the first visit takes less than 100 kB on the wire until a room can
     }, 0);
   const bytes = Math.max(...Object.values(kept('WORDS')).map(bytesWith));
   console.log(`ℹ ${bytes} bytes`);
-  return bytes < FIRST_VISIT ? '' : 'load more of it only when it is needed: see src/page/more.ts';
+  return bytes < FIRST_VISIT ? '' : 'load more code lazily: see src/page/more.ts';
 });
 
 const tests = readdirSync('test', { recursive: true })
   .map(name => `test/${name}`)
   .filter(name => name.endsWith('.test.ts') && name.includes(wanted))
-  // These need a company, which tests/company/check.py makes for them.
+  // These tests need a sample company, which tests/company/check.py creates.
   .filter(name => process.env.COMPANY || !name.startsWith('test/company/'))
-  // These need nine processes, and minutes.
+  // These tests start nine processes and take minutes.
   .filter(name => wanted === 'offices' || !name.startsWith('test/offices/'));
 if (tests.length) {
   const input = Object.fromEntries(tests.map(path => [path.slice('test/'.length, -'.ts'.length), path]));
@@ -90,13 +93,14 @@ if (tests.length) {
     build: { ssr: true, outDir: `${BUILT}/run`, rolldownOptions: { input, output } },
   });
   const files = Object.keys(input).map(name => `${BUILT}/run/${name}.mjs`);
-  // A browser's children write to its profile for a moment after it has ended, so no test removes one: all go at the end.
+  // A browser's child processes still write to its profile shortly after it exits, so all profiles are removed at the
+  // end instead of by each test.
   const scratch = mkdtempSync(join(tmpdir(), 'hansard-'));
   process.env.TMPDIR = scratch;
   for await (const { type, data } of run({
     files,
     concurrency: 2,
-    testNamePatterns: pattern && [pattern, 'went wrong'],
+    testNamePatterns: pattern && [pattern, 'no page reported an error'],
   })) {
     if (type === 'test:dequeue') started(data.name);
     else if (type === 'test:pass' || type === 'test:fail') reportResult(data);
@@ -109,7 +113,7 @@ if (tests.length) {
 end();
 
 function reportResult({ name, skip, details: { type, error, duration_ms } }) {
-  // A group counts only if it fails by itself, for example in a hook.
+  // A group only counts as a result if the group itself fails, for example in a hook.
   const isGroup = error ? error.failureType === 'subtestsFailed' : type === 'suite';
   if (isGroup || skip === 'test name does not match pattern') ended(name);
   else if (error) finished(name, 'failed', inspect(error.cause ?? error), duration_ms);

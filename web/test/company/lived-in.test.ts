@@ -1,4 +1,5 @@
-// The client in a company with hundreds of people and rooms: COMPANY is a data directory that tests/company/make.py has made.
+// Tests the client in a company with hundreds of users and rooms. COMPANY is a data directory created by
+// tests/company/make.py.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,10 +15,10 @@ interface Company {
   special: Record<string, { room: string; seq: number }>;
 }
 
-/** What is promised, for a processor that is so many times slower than this one. */
+/** The promised maximum task duration, on a processor that is `SLOWDOWN` times slower than this machine's. */
 const MOST_MS = 50;
 const SLOWER = 4;
-/** A busy machine makes even CPU time longer, by the caches that it shares. */
+/** A busy machine inflates even CPU time, because of shared caches. */
 const ALLOWED_MS = process.env.TIMES_COUNT ? MOST_MS : MOST_MS * SLOWER;
 const TIMES = 5;
 
@@ -25,7 +26,7 @@ const data = process.env.COMPANY ?? '';
 const company = JSON.parse(readFileSync(join(data, 'company.json'), 'utf8')) as Company;
 const pathOf = (room: string): string => `/rooms/${company.rooms[room]?.id}`;
 
-describe('in a lived-in company', () => {
+describe('in a sample company', () => {
   let cluster: Cluster;
   let people: People;
   before(async () => {
@@ -37,7 +38,7 @@ describe('in a lived-in company', () => {
     await cluster?.stop();
   });
 
-  test('on a phone a link leads to one message of each kind, and none is wider than the screen', async () => {
+  test('no kind of message overflows a phone’s screen', async () => {
     const kinds = ['code', 'table', 'long word', 'long link', 'text in ar', 'several files', 'a file with a long name'];
     const alice = await people.sit('alice', PHONE);
     for (const kind of kinds) {
@@ -50,7 +51,7 @@ describe('in a lived-in company', () => {
     await alice.context().close();
   });
 
-  test('among many rooms one finds what is unread, the room that one is in, and people by their office', async () => {
+  test('a long sidebar reveals the open room and unread rooms', async () => {
     const carol = await people.sit('carol', {
       path: pathOf(company.busiest.room),
       viewport: { width: 1280, height: 500 },
@@ -77,12 +78,12 @@ describe('in a lived-in company', () => {
     await carol.context().close();
   });
 
-  test('typing, scrolling and switching rooms keep nobody waiting on a slow processor', async t => {
+  test('typing, scrolling and switching rooms cause no long tasks on a slow processor', async t => {
     const alice = await people.sit('alice', { path: pathOf(company.busiest.room) });
     await alice.locator('.message').last().waitFor();
     const rooms = Object.keys(company.rooms).filter(room => company.rooms[room]?.members.includes('alice'));
     const acts: Record<string, (time: number) => Promise<unknown>> = {
-      typing: () => field(alice).pressSequentially('a sentence that somebody writes ', { delay: 30 }),
+      typing: () => field(alice).pressSequentially('a sentence that the user writes ', { delay: 30 }),
       scrolling: () => scroll(alice),
       'switching rooms': time => enter(alice, rooms[time * 3] ?? ''),
     };
@@ -96,10 +97,10 @@ describe('in a lived-in company', () => {
     await alice.context().close();
   });
 
-  test('no page said that anything went wrong', () => assert.deepEqual(people.faults, []));
+  test('no page reported an error', () => assert.deepEqual(people.faults, []));
 });
 
-/** Up by two screens, as a wheel does it. */
+/** Scrolls up by two screens with the mouse wheel. */
 async function scroll(page: Page): Promise<void> {
   await page.mouse.move(700, 400);
   for (let notch = 0; notch < 12; notch++) {
@@ -108,12 +109,12 @@ async function scroll(page: Page): Promise<void> {
   }
 }
 
-/** Without locators, whose looks would be tasks of the page. */
+/** Opens a room without using locators, whose polling would count as tasks of the page. */
 async function enter(page: Page, room: string): Promise<void> {
   await page.evaluate(async path => {
     const next = (): Promise<unknown> => new Promise(resolve => setTimeout(resolve, 100));
     document.querySelector<HTMLElement>(`.room-link[href="${path}"]`)?.click();
-    // Rows come a few at a time.
+    // Rows are rendered a few at a time.
     for (let [rows, before] = [0, 0]; !rows || rows !== before; ) {
       await next();
       [before, rows] = [rows, document.querySelectorAll('.row').length];

@@ -1,4 +1,4 @@
-// People at their browsers while Bangalore is cut off. With SHOTS=folder each screen is saved there.
+// Tests the client while the Bangalore office is isolated. SHOTS=folder saves screenshots in that folder.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
@@ -7,7 +7,7 @@ import { hears, kept, People, PHONE, textsOf, write } from '../browser/people.ts
 import { startProxy } from './proxy.ts';
 
 const BANGALORE = 2;
-/** Nodes and routers must detect a partition first. While it lasts, a page retries every 15 s. */
+/** Nodes and routers must first detect a partition. During a partition, a page retries every 15 s. */
 const LINE = { timeout: 120_000 };
 
 async function shoot(name: string, ...pages: Page[]): Promise<void> {
@@ -16,7 +16,7 @@ async function shoot(name: string, ...pages: Page[]): Promise<void> {
   for (const page of pages) await page.screenshot({ path: `${folder}/${name}-${page.viewportSize()?.width}.png` });
 }
 
-test('a room out of reach is read as of before, its branch is talked in, and it links to that', async () => {
+test('an unreachable room is readable and continues in a linked branch', async () => {
   const cluster = await Cluster.start(undefined, ['--offices']);
   const people = await People.start(cluster);
   try {
@@ -46,7 +46,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     cluster.line('cut', 'bangalore');
     await carol.getByText('Bangalore has been isolated since').waitFor(LINE);
     await carol.getByText("launch is hosted in Boston, which can't be reached.").waitFor(LINE);
-    // Somebody who comes during the cut, by phone and in German.
+    // A user who arrives during the partition, on a phone and in German.
     const dave = await people.open('dave', { router: BANGALORE, path, ...PHONE, locale: 'de-DE' });
     await hears(dave, 'We ship on Friday.');
     await dave.getByText('Sie sehen den Stand von').waitFor();

@@ -1,20 +1,20 @@
-// Chromium subscribes at Google alone. Here `PushManager` is replaced by one that subscribes at the stand-in, and DevTools hands what arrives
-// there to the real service worker.
+// Chromium can only subscribe at Google's push service. This module replaces `PushManager` with a stub that subscribes
+// at the mock service, and delivers its pushes to the real service worker through DevTools.
 import type { BrowserContext } from 'playwright-core';
 import type { Channel, PushService } from './service.ts';
 
 export interface Shown {
   title: string;
   body: string;
-  /** Where a tap leads. */
+  /** The path that a tap opens. */
   data: string;
 }
 
 export interface Device {
   channel(): Channel | undefined;
-  /** The notifications on its screen. */
+  /** Returns the notifications that are currently shown. */
   shown(): Promise<Shown[]>;
-  /** Swipes them all away. */
+  /** Dismisses all notifications. */
   clear(): Promise<void>;
 }
 
@@ -31,7 +31,10 @@ function replacePushManager(): void {
   });
 }
 
-/** Chromium forgets a notification that is shown while another tab lists them. So pages and lists take the lock that the service worker holds. */
+/**
+ * Chromium loses a notification that is shown while another tab lists notifications. Showing and listing therefore take
+ * the same lock as the service worker.
+ */
 function lockNotifications(): void {
   if (!isSecureContext) return;
   const { showNotification } = ServiceWorkerRegistration.prototype;
@@ -40,7 +43,7 @@ function lockNotifications(): void {
   };
 }
 
-/** It opens a tab of its own, which runs nothing of the client. */
+/** Attaches a mock device to the browser context, through an extra tab that runs no client code. */
 export async function attach(context: BrowserContext, origin: string, service: PushService): Promise<Device> {
   const tab = await context.newPage();
   await tab.goto(`${origin}/licences.txt`);
@@ -53,7 +56,7 @@ export async function attach(context: BrowserContext, origin: string, service: P
   let channel: Channel | undefined;
   const deliver = (body: Buffer): void => {
     const push = { origin, registrationId, data: channel?.decrypt(body) ?? '' };
-    // The browser may be closed by now.
+    // The browser may already be closed.
     devtools.send('ServiceWorker.deliverPushMessage', push).catch(() => undefined);
   };
   await context.exposeFunction('pushVendor', (act: string, key: string) => {

@@ -1,4 +1,5 @@
-// Web Push as people meet it, with the worker of `hansard dev`: Chromium for what they see, and Firefox for a real subscription and push.
+// End-to-end Web Push tests with the worker of `hansard dev`. Chromium checks what users see, and Firefox checks a real
+// subscription and push.
 import assert from 'node:assert/strict';
 import { type EventEmitter, once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
@@ -41,7 +42,7 @@ async function loudRoom(name: string, reader: string): Promise<string> {
   return room;
 }
 
-describe('pushes', () => {
+describe('web push', () => {
   before(async () => {
     const folder = mkdtempSync(join(tmpdir(), 'hansard-push-'));
     service = await PushService.start(folder);
@@ -61,8 +62,8 @@ describe('pushes', () => {
     service?.close();
   });
 
-  describe('while all runs', { concurrency: 2 }, () => {
-    test('with no page open a push says who wrote what, and nothing that a page has said', async () => {
+  describe('with a healthy cluster', { concurrency: 2 }, () => {
+    test('a push shows sender and text, and skips messages that a page already showed', async () => {
       const [room, other] = [await loudRoom('ops', 'bob'), await loudRoom('lunch', 'bob')];
       const { page, device } = await switchOn('bob');
       await cluster.say('alice', other, 'soup');
@@ -99,13 +100,13 @@ describe('pushes', () => {
       await shows(device, 'was deleted');
       assert.ok(!JSON.stringify(await device.shown()).includes('salary'));
 
-      // The router tells the service worker nothing now.
+      // Without its cookies, the service worker cannot fetch messages from the router.
       await page.context().clearCookies();
       await cluster.say('alice', room, 'still full');
       await shows(device, 'New messages');
     });
 
-    test('devices are tested and removed in the settings, and none stays subscribed for the person before', async () => {
+    test('a device is unsubscribed when it is removed or its user changes', async () => {
       const [phone, desk] = [await switchOn('carol'), await switchOn('carol')];
       await desk.page.getByRole('button', { name: 'Send a test notification' }).click();
       for (const { device } of [phone, desk]) await shows(device, 'Notifications work');
@@ -124,7 +125,7 @@ describe('pushes', () => {
       assert.deepEqual(people.faults, []);
     });
 
-    test('Firefox subscribes, and takes a push with no page open', { skip: noFirefox }, async context => {
+    test('Firefox subscribes, and receives a push with no page open', { skip: noFirefox }, async context => {
       const { wsServer } = createRequire(`${process.cwd()}/package.json`)('playwright-core/lib/utilsBundle') as {
         wsServer: new (options: object) => EventEmitter;
       };
@@ -154,7 +155,7 @@ describe('pushes', () => {
       assert.equal(await until(() => dave.evaluate(shown)), 'alice · foxes,over the wire');
     });
 
-    test('in quiet hours the writer is told, and can notify anyway unless the reader has said no', async () => {
+    test('a sender can override quiet hours unless the recipient forbids it', async () => {
       const timeZone = 'Europe/Berlin';
       const inHours = (hours: number) =>
         new Date(Date.now() + hours * 3_600_000).toLocaleTimeString('en-GB', { timeZone, timeStyle: 'short' });
@@ -187,7 +188,7 @@ describe('pushes', () => {
       await Promise.all([page, nick].map(one => one.context().close()));
     });
 
-    test('an iPhone is told to put the page on its home screen', async () => {
+    test('an iPhone user is asked to add the page to the home screen', async () => {
       const asSafari = 'delete window.Notification; navigator.standalone = false';
       const page = await people.sit('erin', {
         ...PHONE,
@@ -198,7 +199,7 @@ describe('pushes', () => {
     });
   });
 
-  test('what was written in a tunnel is said to be unsent, and goes out in order with the page closed', async () => {
+  test('offline messages are reported as unsent, then sent in order with the page closed', async () => {
     const room = await loudRoom('tunnel', 'erin');
     const { page, device } = await switchOn('erin');
     await page.goto(`/rooms/${room}`);

@@ -1,6 +1,7 @@
-// A push service on loopback. It demands what RFC 8030 (sections 5.2 to 5.4), RFC 8291 and RFC 8292 demand, and what Apple's service is known
-// to refuse besides: a subject at localhost, and a topic of more than letters and digits. To Firefox it speaks the WebSocket protocol of
-// Mozilla's autopush. Its cryptography is Node's, and shares nothing with the worker's.
+// A mock push service on loopback. It enforces RFC 8030 (sections 5.2 to 5.4), RFC 8291 and RFC 8292. Like Apple's
+// service, it also refuses a subject at localhost, and a topic with characters other than letters and digits. For
+// Firefox, it implements the WebSocket protocol of Mozilla's autopush. It uses Node's cryptography, and shares no code
+// with the worker.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createDecipheriv, createECDH, createPublicKey, hkdfSync, randomBytes, randomUUID, verify } from 'node:crypto';
@@ -15,12 +16,12 @@ import { buffer } from 'node:stream/consumers';
 const PATIENCE_MS = 60_000;
 const bytes = (text = ''): Buffer => Buffer.from(text, 'base64url');
 
-/** One subscription. It emits `push` with each body that it takes. */
+/** A subscription. It emits `push` with each accepted body. */
 export class Channel extends EventEmitter {
   readonly bodies: Buffer[] = [];
-  /** The statuses of the next answers, before 201; 0 is no answer at all. */
+  /** The statuses of the next responses, after which 201 is returned. 0 means no response at all. */
   readonly answers: number[] = [];
-  /** When each request came. */
+  /** The arrival time of each request. */
   readonly tries: number[] = [];
   private readonly ecdh = createECDH('prime256v1');
   readonly keys = { p256dh: this.ecdh.generateKeys('base64url'), auth: randomBytes(16).toString('base64url') };
@@ -32,7 +33,7 @@ export class Channel extends EventEmitter {
     super();
   }
 
-  /** All that was pushed, once it is at least so much. */
+  /** Waits for at least `count` pushes, and returns all decrypted payloads. */
   async texts(count = 0): Promise<string[]> {
     while (this.bodies.length < count) await once(this, 'push', { signal: AbortSignal.timeout(PATIENCE_MS) });
     return this.bodies.map(body => this.decrypt(body));
@@ -53,14 +54,14 @@ export class Channel extends EventEmitter {
 }
 
 export class PushService {
-  /** What senders did wrong. */
+  /** The protocol violations of senders. */
   readonly faults: unknown[] = [];
   readonly channels = new Map<string, Channel>();
   readonly host: string;
 
   private constructor(
     private readonly server: Server,
-    /** The file with its certificate. */
+    /** The path of the service's certificate. */
     readonly ca: string,
   ) {
     this.host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -83,14 +84,14 @@ export class PushService {
     return new PushService(server, ca);
   }
 
-  /** `serverKey`: in base64. */
+  /** Creates a subscription. `serverKey` is in base64. */
   subscribe(serverKey: string): Channel {
     const channel = new Channel(`https://${this.host}/push/${randomUUID()}`, bytes(serverKey));
     this.channels.set(channel.endpoint, channel);
     return channel;
   }
 
-  /** Answers a frame of Firefox's. */
+  /** Responds to an autopush frame from Firefox. */
   hear(frame: string, send: (frame: object) => void): void {
     const { messageType, channelID, key = '' } = JSON.parse(frame) as Record<string, string>;
     if (messageType === 'hello') send({ messageType, status: 200, uaid: randomUUID(), use_webpush: true });

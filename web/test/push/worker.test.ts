@@ -1,4 +1,4 @@
-// `hansard worker push` as a process of its own, behind a proxy, between a real cluster and two stand-in push services.
+// Runs `hansard worker push` as a separate process behind a proxy, between a real cluster and two mock push services.
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -119,8 +119,8 @@ describe('the push worker', () => {
     await cluster?.stop();
   });
 
-  describe('while it runs', { concurrency: true }, () => {
-    test('talks, mentions, replies and rooms set to all are pushed, but not what is read, muted or unwelcome', async () => {
+  describe('while running', { concurrency: true }, () => {
+    test('DMs, mentions and replies are pushed unless read, muted or suppressed', async () => {
       const channels = new Map<string, Awaited<ReturnType<typeof subscribe>>>();
       for (const name of [...NOTIFIED, ...SPARED, 'last']) channels.set(name, await subscribe(name));
       const room = await cluster.room('ops', ['alice', 'mentioned', 'replied', 'all', ...SPARED]);
@@ -144,7 +144,7 @@ describe('the push worker', () => {
       await cluster.say('alice', await talk('direct'), 'hello');
       await cluster.say('alice', await talk('group', 'busy'), 'hello');
       for (const name of NOTIFIED) assert.equal((await channels.get(name)?.texts(1))?.[0], 'messages', name);
-      // What was to come for the others has come before this.
+      // Any push for the other users would have arrived before this test push.
       await cluster.call('last', 'AccountService/TestPush');
       assert.deepEqual(await channels.get('last')?.texts(1), ['test']);
       assert.deepEqual(
@@ -153,7 +153,7 @@ describe('the push worker', () => {
       );
     });
 
-    test('404 and 410 end a subscription, 429 and 503 are tried again, and no redirect is followed', async () => {
+    test('404 and 410 unsubscribe, 429 and 503 are retried, and redirects are not followed', async () => {
       const answering = async (status: number) => {
         const channel = await subscribe('flaky');
         channel.answers.push(status);
@@ -163,7 +163,7 @@ describe('the push worker', () => {
       await cluster.call('flaky', 'AccountService/TestPush');
       await Promise.all([limited?.texts(1), down?.texts(1)]);
       const [first = 0, second = 0] = limited?.tries ?? [];
-      assert.ok(second - first >= 2000, 'Retry-After is heeded');
+      assert.ok(second - first >= 2000, 'Retry-After is respected');
       await until(async () => (await list('flaky')).subscriptions?.length === 3);
       assert.deepEqual(
         refusing.map(({ tries }) => tries.length),
@@ -171,7 +171,7 @@ describe('the push worker', () => {
       );
     });
 
-    test('a service that never answers gets 32 requests at once, and delays no other', async () => {
+    test('an unresponsive service gets at most 32 concurrent requests and delays no other', async () => {
       for (const name of SLOW) for (let at = 0; at < 9; at++) (await subscribe(name, slow)).answers.push(0);
       const fast = await subscribe('fast');
       const tries = (): number => [...slow.channels.values()].flatMap(({ tries }) => tries).length;
@@ -182,7 +182,7 @@ describe('the push worker', () => {
       assert.equal(tries(), 32);
     });
 
-    test('a reminder is pushed when it is due, to who is busy too', async () => {
+    test('a reminder is pushed when due, even to a busy user', async () => {
       const [channel, room] = [await subscribe('saver'), await cluster.room('notes', ['saver'])];
       await cluster.call('saver', 'PersonService/SetAbsence', { absence: { availability: 'AVAILABILITY_BUSY' } });
       const [seq, remindAt] = [await cluster.say('saver', room, 'tea'), new Date(new Date().setMilliseconds(4000))];
@@ -191,7 +191,7 @@ describe('the push worker', () => {
       assert.ok(new Date() >= remindAt);
     });
 
-    test('a reminder to confirm is pushed, but not to who is busy', async () => {
+    test('a read confirmation reminder is not pushed to a busy user', async () => {
       const [asked, resting] = [await subscribe('asked'), await subscribe('resting')];
       const room = await cluster.room('rules', ['alice', 'asked', 'resting']);
       await cluster.call('resting', 'PersonService/SetAbsence', { absence: { availability: 'AVAILABILITY_BUSY' } });
@@ -203,7 +203,7 @@ describe('the push worker', () => {
       assert.deepEqual(await resting.texts(1), ['test']);
     });
 
-    test('plaintext, services that are not listed, wrong keys and tokens can’t subscribe', async () => {
+    test('subscribing fails for plain HTTP, unlisted services, invalid keys and API tokens', async () => {
       for (const endpoint of [
         `http://${service.host}/a`,
         `https://127.0.0.1:${(proxy.address() as AddressInfo).port}/a`,
@@ -214,7 +214,7 @@ describe('the push worker', () => {
     });
   });
 
-  test('what is said while it restarts is pushed afterwards', async () => {
+  test('a message sent during a restart is pushed afterwards', async () => {
     const channel = await subscribe('patient');
     worker.kill();
     await once(worker, 'exit');
@@ -223,7 +223,7 @@ describe('the push worker', () => {
     assert.deepEqual(await channel.texts(1), ['messages']);
   });
 
-  test('all pushes were well-formed and of one length, and the proxy got its login', () => {
+  test('all pushes were valid, of equal length, and used the proxy’s credentials', () => {
     assert.deepEqual([...service.faults, ...slow.faults], []);
     assert.equal(
       new Set([...service.channels.values()].flatMap(({ bodies }) => bodies.map(({ length }) => length))).size,

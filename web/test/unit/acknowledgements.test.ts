@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Requests, withEvent } from '../../src/model/acknowledgements.ts';
 
-test('each confirmation counts once, and a new day keeps them', () => {
+test('each confirmation counts once, and survives a new due date', () => {
   let requests: Requests = new Map([['2', { acknowledgements: '1', headSeq: '9', due: 'Monday' }]]);
   for (const event of [
     { seq: '9', kind: 'acknowledged', sender: 'bob' },

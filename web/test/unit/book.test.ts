@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { audiencesOf, evaluateAll, parsePolicy, type Zone } from '../../src/model/policy.ts';
 
-/** As `GetPolicy` gives it. */
+/** A policy in the format that `GetPolicy` returns. */
 const TEXT = `[approval]
 by = ["compliance"]
 days = 30
@@ -49,7 +49,7 @@ words = ["project falcon"]
 answer = "hold"
 `;
 
-test('the table of the rule book says what the servers say', () => {
+test('the policy table evaluates rules as the server does', () => {
   const book = parsePolicy(TEXT);
   assert.deepEqual(book.segments[1], {
     name: 'research',
@@ -78,7 +78,7 @@ test('the table of the rule book says what the servers say', () => {
   assert.equal(said('research', 'outside'), 'ask');
 });
 
-test('where the zone of a segment’s people makes a difference, all that can be is said', () => {
+test('a segment that spans zones lists every possible outcome', () => {
   const book = parsePolicy('[[open]]\nname = "Sales"\nbetween = ["dmz"]\nand = ["outside"]');
   const sales = { name: 'sales', zones: ['inside', 'dmz'] as const };
   const found = evaluateAll(book, sales, { name: 'outside', zones: ['outside'] });

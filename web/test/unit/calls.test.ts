@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { Calls } from '../../src/session/calls.ts';
 import { Refused } from '../../src/session/fault.ts';
 
-test('nobody says what somebody before them has asked for, be it waiting, under way or about to be tried again', async t => {
+test('refuseAll cancels a user’s queued, in-flight and retrying calls', async t => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const said: (string | undefined)[] = [];
   const calls = new Calls(
@@ -14,7 +14,7 @@ test('nobody says what somebody before them has asked for, be it waiting, under 
   );
   calls.begin();
   const asked = ['A/Refused', 'A/UnderWay'].map(method => calls.call(method, {}));
-  calls.onReply({ id: '1', status: { code: 14, message: 'nobody leads now' } });
+  calls.onReply({ id: '1', status: { code: 14, message: 'no leader' } });
   calls.pause();
   asked.push(calls.call('A/Waiting', {}));
   calls.refuseAll({ code: 16, reason: 'TOKEN_MISSING', message: '' });

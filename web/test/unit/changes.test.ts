@@ -8,7 +8,7 @@ const shown = (before: string, after: string) =>
     .map(line => `${marks[line.in]}${line.text}${line.number}`)
     .join('|');
 
-test('lines that stay are told from those that come and go', () => {
+test('a diff marks unchanged, added and removed lines', () => {
   assert.equal(shown('a b c d e', 'a x c e f'), ' a1|-b2|+x2| c3|-d4| e4|+f5');
   assert.equal(shown('a', 'a'), ' a1');
   assert.equal(shown('a b a b', 'a b'), ' a1| b2|-a3|-b4');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseCommand, parseReminder } from '../../src/model/commands.ts';
 
-test('a command is one word after a slash at the very beginning', () => {
+test('a command is one word after a leading slash', () => {
   assert.deepEqual(parseCommand('/Topic  a b '), { name: 'topic', rest: 'a b' });
   assert.deepEqual(parseCommand('/mute'), { name: 'mute', rest: '' });
   for (const text of ['/etc/hosts', '/index.html', '// note', ' /mute', '/', 'and /or'])
@@ -12,7 +12,7 @@ test('a command is one word after a slash at the very beginning', () => {
 const inJune = (day: number, hour: number, minute = 0): number => new Date(2026, 5, day, hour, minute).getTime();
 const WEDNESDAY = inJune(10, 14);
 
-test('a reminder has its time before or after its text, in English or German', () => {
+test('a reminder’s time is parsed before or after its text, in English and German', () => {
   for (const [text, what, time] of [
     ['me in 2h to call Bob', 'call Bob', inJune(10, 16)],
     ['me in 1h30m tea', 'tea', inJune(10, 15, 30)],
@@ -30,7 +30,7 @@ test('a reminder has its time before or after its text, in English or German', (
     assert.deepEqual(parseReminder(text, WEDNESDAY), { what, time }, text);
 });
 
-test('no reminder is made up from what lacks a time or a text, or is for somebody else', () => {
+test('a reminder is rejected without a supported time or a text, or for another user', () => {
   for (const text of [
     '',
     'me to pay',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withNames, withoutRepeats } from '../../src/model/audit-events.ts';
 
-test('one look at all shards is one row, and another look, or another erasure, is another', () => {
+test('one audited access to several shards is merged into one row', () => {
   const deed = (index: number, kind: string, second: number) => {
     return { index: String(index), kind, what: 'rooms in scope', time: `2026-03-01T10:00:${second}Z` };
   };
@@ -11,7 +11,7 @@ test('one look at all shards is one row, and another look, or another erasure, i
   assert.equal(shown.map(({ index }) => index).join(), '5,3,2,1');
 });
 
-test('deeds name people, and say years of retention in days', () => {
+test('audit events show user names, and long retention periods in days', () => {
   const id = 'a'.repeat(32);
   const said = (what: string): string => withNames(what, () => 'Ann');
   assert.equal(said(`locked out ${id}`), 'locked out Ann');

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { type Emoji, findEmoji } from '../../src/model/emoji.ts';
 
-test('whoever begins to type a thumb is offered the one that points up first', () => {
+test('thumbs up is the first suggestion for a prefix of “thumbs”', () => {
   for (const [language, word] of Object.entries({ de: 'daumen', en: 'thumbs' })) {
     const groups: { emoji: Emoji[] }[] = JSON.parse(readFileSync(`src/emoji/${language}.json`, 'utf8'));
     const all = groups.flatMap(({ emoji }) => emoji);

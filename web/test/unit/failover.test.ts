@@ -13,7 +13,7 @@ test('the last contact with a site is that of its most recently reached node', (
   assert.equal(lastContact(nodes, 'c'), 0);
 });
 
-test('only requests that take access away check for unreached offices', () => {
+test('only requests that revoke access check for unreached offices', () => {
   assert.ok(revokesAccess('RoomService/RemoveMember', {}, {}));
   assert.ok(revokesAccess('AccountService/SetPersonActive', { active: false }, {}));
   assert.ok(revokesAccess('AccountService/ConfirmAct', {}, { act: { what: { endTokens: 'bob' } } }));
@@ -22,7 +22,7 @@ test('only requests that take access away check for unreached offices', () => {
   assert.ok(!revokesAccess('MessageService/MarkRead', {}, {}));
 });
 
-test('final acks and scheduled messages are not kept', () => {
+test('final acks and scheduled messages are not kept for resending', () => {
   const sent = { id: '1', person: 'ann', room: 'r', method: 'MessageService/SendMessage', body: {}, written: 0 };
   const commit = { seq: '5', provisional: true };
   assert.equal(toKept(sent, commit)?.seq, 5);

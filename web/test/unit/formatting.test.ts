@@ -11,14 +11,14 @@ import {
 } from '../../src/model/formatting.ts';
 import { blocksOf, plainText } from '../../src/model/text.ts';
 
-/** The selection stands between ‹ and ›. */
+/** Applies a toolbar button to `text`, in which ‹ and › mark the selection. */
 function press(text: string, button: (field: Selected) => Replacement | undefined): string {
   const value = text.replace(/[‹›]/g, '');
   const change = button({ value, selectionStart: text.indexOf('‹'), selectionEnd: text.indexOf('›') - 1 });
   return change ? value.slice(0, change.from) + change.text + value.slice(change.to) : value;
 }
 
-test('a mark goes around whole words, line by line, and comes off again', () => {
+test('inline formatting toggles around whole words, line by line', () => {
   for (const [before, after] of Object.entries({
     'a‹ word ›here': 'a **word** here',
     'un‹believ›able': '**unbelievable**',
@@ -36,7 +36,7 @@ test('a mark goes around whole words, line by line, and comes off again', () => 
     );
 });
 
-test('whichever part of a text is selected, its readers see no marks', () => {
+test('formatting any selection leaves no visible markup', () => {
   const text = 'Größe 42, bitte.\nSee (all) of plan.xlsx and/or it';
   for (const mark of ['**', '_', '~~', '`'])
     for (let from = 0; from < text.length; from++)
@@ -49,7 +49,7 @@ test('whichever part of a text is selected, its readers see no marks', () => {
       }
 });
 
-test('lines become lists and quotes even where they begin with a number', () => {
+test('lines that start with a number can become lists and quotes', () => {
   for (const kind of ['bullets', 'numbers', 'quote'] as const) {
     const text = press('3 ch‹airs\n5 de›sks', field => toggleLines(field, kind));
     assert.deepEqual(
@@ -66,7 +66,7 @@ test('lines become lists and quotes even where they begin with a number', () => 
   assert.equal(press('* a\n* ‹›', nextItem), '* a\n\n');
 });
 
-test('a block of code has lines of its own, and a link outlives brackets', () => {
+test('a code block gets its own lines, and brackets do not break a link', () => {
   const text = press('run ‹ls› now', field => asBlock(field, '```Bash\n', 'ls', '\n```'));
   assert.deepEqual(blocksOf(text)[1], { kind: 'code', text: 'ls', language: 'bash' });
   assert.equal(linkTo('https://example.com/a (1', 'plan [2'), '[plan 2](https://example.com/a%20%281)');

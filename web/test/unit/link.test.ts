@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Link } from '../../src/session/link.ts';
 
-test('a session goes on at the next router, and after one elsewhere at home again', async () => {
+test('a session reconnects to the next router, and then returns to its home router', async () => {
   let dialled: (socket: Socket) => void = () => undefined;
   class Socket {
     onmessage?: (message: { data: string }) => void;

@@ -18,22 +18,22 @@ const people: MentionTarget[] = [
 const found = (text: string) =>
   findMentions(text, people).map(({ from, to, named }) => [text.slice(from, to), named.id]);
 
-test('the longest name that fits is meant, and only where a word ends', () => {
+test('a mention matches the longest name that ends at a word boundary', () => {
   assert.deepEqual(found('@Ann Miller, @ann and (@Çağla)!'), [
     ['@Ann Miller', 'b'],
     ['@ann', 'a'],
     ['@Çağla', 'c'],
   ]);
-  assert.deepEqual(found('ann@ann.example @Annabel @nobody @'), []);
+  assert.deepEqual(found('ann@ann.example @Annabel @unknown @'), []);
 });
 
-test('names are found behind letters that grow in lower case, and where no blanks are written', () => {
+test('mentions are found after letters that lengthen in lower case, and in CJK text', () => {
   assert.deepEqual(found('İyi günler @Ann Miller'), [['@Ann Miller', 'b']]);
   assert.deepEqual(found('会议@Ann Miller明天'), [['@Ann Miller', 'b']]);
   assert.deepEqual(found('@Ann에게'), [['@Ann', 'a']]);
 });
 
-test('of people with one name the chosen one is meant, wherever the text has moved', () => {
+test('the selected namesake stays mentioned when the text is edited', () => {
   const twins = [
     { id: '1', name: 'Ann Smith' },
     { id: '2', name: 'Ann Smith' },
@@ -42,7 +42,7 @@ test('of people with one name the chosen one is meant, wherever the text has mov
   const text = 'ask @Ann Smith and @Bob';
   const chosen = [{ id: '2', from: 4, to: 14 }];
   assert.deepEqual([...mentionedIds(text, twins, chosen)], ['2', '3']);
-  assert.deepEqual([...mentionedIds(text, twins, [])], ['1', '2', '3'], 'typed by hand it may be either');
+  assert.deepEqual([...mentionedIds(text, twins, [])], ['1', '2', '3'], 'a typed name matches both namesakes');
   const longer = `please ${text}`;
   const moved = movePicked(chosen, text, longer);
   assert.deepEqual(moved, [{ id: '2', from: 11, to: 21 }]);
@@ -50,7 +50,7 @@ test('of people with one name the chosen one is meant, wherever the text has mov
   assert.deepEqual(movePicked(moved, longer, `${longer}!`), moved);
 });
 
-test('what stands before the cursor is completed', () => {
+test('the mention or emoji prefix before the cursor is detected', () => {
   assert.deepEqual(wordBefore('hello @an there', 9), { mark: '@', word: 'an', from: 6 });
   assert.deepEqual(wordBefore(':smi', 4), { mark: ':', word: 'smi', from: 0 });
   assert.deepEqual(wordBefore('会议@王', 4), { mark: '@', word: '王', from: 2 });
@@ -59,14 +59,14 @@ test('what stands before the cursor is completed', () => {
   assert.equal(wordBefore('mail@example', 12), undefined);
 });
 
-test('names are found without their accents, and as they are spelt without umlauts', () => {
+test('name matching ignores accents and accepts transliterated umlauts', () => {
   for (const word of ['José', 'jose', 'Muller', 'Müller', 'mueller', 'jose m'])
     assert.ok(matches('José Müller', word), word);
   assert.ok(matches('Weiß', 'weiss'));
   assert.ok(!matches('José Müller', 'ose'));
 });
 
-test('a name is completed past its blanks, but the sentence behind it is not', () => {
+test('completion spans the spaces in a name, but not the following sentence', () => {
   assert.deepEqual(wordBefore('hi @ann m', 9), { mark: '@', word: 'ann m', from: 3 });
   for (const text of ['meet @ noon', '@ann\nm', '@ann, m', ':smi le', '@ann can you do it'])
     assert.equal(wordBefore(text, text.length), undefined, text);
@@ -74,6 +74,6 @@ test('a name is completed past its blanks, but the sentence behind it is not', (
   for (const typed of ['ann a', 'Ann Miller ', 'ann more']) assert.ok(!completes('Ann Miller', typed), typed);
 });
 
-test('names in code mention nobody', () => {
+test('names in code are not mentions', () => {
   assert.deepEqual([...mentionedIds('`@Ann`\n```\n@Ann Miller\n```\n@Çağla', people, [])], ['c']);
 });

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { nextMorningIn } from '../../src/model/morning.ts';
 
-test('somebody’s morning is nine on their clock, on their next working day', () => {
+test('the next morning is 9:00 local time on the next working day', () => {
   for (const [zone, now, wanted] of [
     ['Asia/Kolkata', '2026-03-03T22:00Z', '2026-03-04T03:30Z'],
     ['America/Denver', '2026-03-04T02:00Z', '2026-03-04T16:00Z'],
-    // Summer time begins on the Sunday between.
+    // Daylight saving time starts on the Sunday in between.
     ['America/Denver', '2026-03-06T17:00Z', '2026-03-09T15:00Z'],
     ['Pacific/Auckland', '2026-03-08T10:00Z', '2026-03-08T20:00Z'],
     ['UTC', '2026-03-04T09:00Z', '2026-03-05T09:00Z'],

@@ -6,7 +6,7 @@ import { merge, type Room, type Update } from '../../src/shared/messages.ts';
 
 const room = (id: string, unread = 0) => ({ id, unread }) as Room;
 
-test('news that come together are told once, the latest last', () => {
+test('merged updates keep the latest value of each field', () => {
   const news: Update = {};
   merge(news, { rooms: [room('a'), room('b')] });
   merge(news, { rooms: [room('a', 1)], typing: [{ room: 'a', person: 'p' }] });
@@ -20,14 +20,14 @@ test('news that come together are told once, the latest last', () => {
   });
 });
 
-test('a room that comes back is not gone', () => {
+test('a room that reappears in a merged update is no longer gone', () => {
   const news: Update = {};
   merge(news, { gone: ['a'] });
   merge(news, { rooms: [room('a')] });
   assert.deepEqual(news, { gone: [], rooms: [room('a')] });
 });
 
-test('quiet hours go over midnight', () => {
+test('quiet hours can span midnight', () => {
   const at = (time: string): Date => new Date(`2026-03-02T${time}:00`);
   assert.ok(isQuiet('19:00', '08:00', at('23:30')));
   assert.ok(isQuiet('19:00', '08:00', at('07:59')));
@@ -36,7 +36,7 @@ test('quiet hours go over midnight', () => {
   assert.ok(!isQuiet('', '08:00', at('07:00')));
 });
 
-test('people are found by the beginning of any word', () => {
+test('a name matches a prefix of any of its words', () => {
   assert.ok(matches('Priya Nair', 'na'));
   assert.ok(matches('Priya Nair', 'nair pri'));
   assert.ok(matches('bob@example.com', 'exam'));

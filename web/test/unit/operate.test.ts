@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { forecast } from '../../src/model/forecast.ts';
 import { statesOf } from '../../src/model/workers.ts';
 
-test('storage is reckoned as the command does, by the figures of its own test', () => {
+test('the storage forecast matches the figures of the CLI’s test', () => {
   const year = String(365 * 86_400);
   const shard = { replicas: 3, entries: '1000', bytes: '1000000000', recentEntries: '1000', recentSeconds: year };
   const plan = { years: 2, price: 0.5, indexes: 2, backups: 10 };
@@ -24,7 +24,7 @@ test('storage is reckoned as the command does, by the figures of its own test', 
   assert.match(readFileSync('../cli/src/client/forecast.rs', 'utf8'), /const INDEX_BYTES: f64 = 108\.0;/);
 });
 
-test('a scanner is missed after minutes, and backups after an hour', () => {
+test('a scanner counts as stalled after minutes, and a backup after an hour', () => {
   const stands = (name: string, seconds: number) => statesOf([{ name, stillSeconds: String(seconds) }], 0)[0];
   assert.equal(stands('scan', 5)?.stalledSince, undefined);
   assert.equal(stands('scan', 300)?.stalledSince, -300_000);

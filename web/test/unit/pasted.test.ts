@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { withMarks } from '../../src/model/pasted.ts';
 
-test('links and bold words outlive pasting', () => {
-  const cases: [text: string, html: string, wanted: string][] = [
+test('pasting keeps links and bold text', () => {
+  const cases: [text: string, html: string, expected: string][] = [
     [
       'See the plan, it is due',
       '<p>See <a href="https://example.com/?a=1&amp;b=2">the <i>plan</i></a>, it is <strong>due</strong></p>',
@@ -20,7 +20,7 @@ test('links and bold words outlive pasting', () => {
   for (const [text, html, wanted] of cases) assert.equal(withMarks(text, html), wanted);
 });
 
-test('what would read otherwise with a mark is pasted as it is', () => {
+test('text is pasted unchanged if markup would alter its meaning', () => {
   const cases: [text: string, html: string][] = [
     ['unbelievable', 'un<b>believ</b>able'],
     ['https://example.com/a', '<a href="https://example.com/a">https://example.com/a</a>'],

@@ -6,7 +6,7 @@ import { check, type History, knownSizes, missingLogs } from '../../src/model/pr
 const LOG = `hansard/${'8'.repeat(32)}/${'1'.repeat(32)}`;
 const hash = (...parts: Buffer[]): Buffer => createHash('sha256').update(Buffer.concat(parts)).digest();
 
-/** By its definition, RFC 9162, 2.1.1. */
+/** Computes the Merkle root as defined in RFC 9162, section 2.1.1. */
 function rootOf(entries: string): Buffer {
   if (entries.length === 1) return hash(Buffer.from([0]), Buffer.from(entries));
   const cut = cutOf(entries.length);
@@ -14,7 +14,7 @@ function rootOf(entries: string): Buffer {
 }
 const cutOf = (length: number): number => 2 ** Math.ceil(Math.log2(length) - 1);
 
-/** 2.1.4.1. */
+/** Computes a consistency proof as defined in RFC 9162, section 2.1.4.1. */
 function proofOf(old: number, entries: string, isKnown = true): Buffer[] {
   if (old === entries.length) return isKnown ? [] : [rootOf(entries)];
   const cut = cutOf(entries.length);
@@ -54,7 +54,7 @@ function told(entries: string, old: number, by: Node[], voters = by, log = LOG) 
   return { note, voters: voters.map(({ verifier }) => verifier), consistency };
 }
 
-test('a record goes on from what was seen, whatever its sizes', async () => {
+test('a growing audit log verifies for every pair of sizes', async () => {
   const all = 'abcdefghijklmnopqrstu';
   for (let old = 1; old <= all.length; old++) {
     for (let now = old; now <= all.length; now++) {
@@ -67,7 +67,7 @@ test('a record goes on from what was seen, whatever its sizes', async () => {
   }
 });
 
-test('what was changed, cut off or signed by strangers is found out, and changes nothing that is remembered', async () => {
+test('altered, truncated or wrongly signed checkpoints are detected and not stored', async () => {
   const history: History = { seen: {}, keys: [] };
   const fault = async (...said: Parameters<typeof told>) => (await check(history, told(...said), 9)).fault;
   assert.equal(await fault('abcde', 0, [one], [one, two, three]), 'unsigned');
@@ -77,16 +77,16 @@ test('what was changed, cut off or signed by strangers is found out, and changes
   assert.equal(await fault('abcd', 5, [one, two, three]), 'older');
   assert.equal(await fault('abcdef', 5, [one, three, four]), 'unsigned');
   assert.equal(await fault('abcdef', 5, [one, two], [one, two], LOG.replaceAll('8', '9')), 'other');
-  // A signature of something else.
+  // The signatures belong to a different checkpoint.
   const [a, b] = [told('abcdef', 5, [one, two]), told('abcdefg', 5, [one, two])];
   const mixed = `${a.note.split('\n\n')[0]}\n\n${b.note.split('\n\n')[1]}`;
   assert.equal((await check(history, { ...a, note: mixed }, 9)).fault, 'unsigned');
   assert.equal((await check(history, { ...a, note: 'no note' }, 9)).fault, 'broken');
   assert.equal(await fault('abcdef', 5, [one, two, four]), undefined);
-  assert.equal(await fault('abcdefg', 6, [two, four]), undefined, '4 signed beside those that were known');
+  assert.equal(await fault('abcdefg', 6, [two, four]), undefined, 'node 4 is trusted, because it signed together with known nodes');
 });
 
-test('a record that was seen and is left out now is told, unless another cluster answers', async () => {
+test('a known log that is missing is reported, unless the cluster is different', async () => {
   const history: History = { seen: {}, keys: [] };
   const [left, other] = [LOG.replace(/1+$/, '2'.repeat(32)), LOG.replaceAll('8', '9')];
   const look = async (log: string, entries = 'abc', old = 0) =>

@@ -9,7 +9,10 @@ type Request = Record<string, unknown>;
 
 const refuse = (reason: string, code = 9) => Promise.reject(new Refused({ code, reason, message: '' }));
 
-/** A device with a fake clock, store and cluster. By default, every change is lost and resent from seq 100. */
+/**
+ * Sets up a device with a fake clock, store and cluster. By default, every change is lost, and resent changes get seqs
+ * from 100.
+ */
 function setUp({ mock }: TestContext) {
   mock.timers.enable({ apis: ['setTimeout'] });
   const store = new Map<string, Unsent>();

@@ -7,7 +7,7 @@ import { blocksOf, byteLength, MAX_TEXT_BYTES } from '../../src/model/text.ts';
 const path = `/rooms/${'a'.repeat(32)}/7`;
 const from = { author: 'Ann [HR]', address: `https://example.com${path}` };
 
-test('a quote has its author, its link and the names of its files, and mentions nobody', () => {
+test('a quote includes author, link and file names, and its mentions are inactive', () => {
   const text = quoteOf({ ...from, text: '5 seats\n\n@here', files: [{ name: 'a.pdf' }] }, 'for @Bo');
   assert.equal(text, `> [Ann HR](${from.address}):\n> 5 seats\n>\n> @here\n> 📎 a.pdf\n\nfor @Bo`);
   assert.deepEqual(
@@ -23,7 +23,7 @@ test('a quote has its author, its link and the names of its files, and mentions 
   assert.deepEqual(linksIn(text), []);
 });
 
-test('a long quote is cut between characters, and the comment stays whole and apart', () => {
+test('a long quote is truncated between characters, and the comment stays intact', () => {
   for (let length = 1; length < 9; length++) {
     const text = quoteOf({ ...from, text: `\`\`\`\n${'😀\n'.repeat(3000)}` }, 'x'.repeat(length));
     assert.ok(
@@ -36,6 +36,6 @@ test('a long quote is cut between characters, and the comment stays whole and ap
   }
 });
 
-test('a path alone is a link only where it leads to a message', () => {
+test('a relative link is accepted only if it points to a message', () => {
   assert.deepEqual(linksIn(`**[a](${path})** [b](/v1/x) [c](//example.com${path}) \`${from.address}\``), [path]);
 });

@@ -10,7 +10,7 @@ import { Rooms } from '../../src/session/rooms.ts';
 const ROOM = { id: 'r', headSeq: '3', role: 'ROLE_MEMBER' };
 const SYNCED = { id: 'r', room: ROOM, unread: { room: 'r', headSeq: '3' }, version: '7' };
 
-/** A client that has synced one room. The test responds to each further call. */
+/** Returns a client that has synced one room. The test responds to each further call. */
 async function synced() {
   const pending: ConnectRequestJson['call'][] = [];
   const follows: unknown[] = [];
@@ -23,7 +23,7 @@ async function synced() {
     () => false,
     on,
   );
-  /** Responds to the newest call, and returns its `known`. */
+  /** Responds to the newest call, and returns that call's `known` field. */
   const respond = async (body: object): Promise<unknown> => {
     const call = pending.pop();
     assert.ok(call);

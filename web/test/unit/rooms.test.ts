@@ -6,14 +6,14 @@ import { Calls } from '../../src/session/calls.ts';
 import { Rooms } from '../../src/session/rooms.ts';
 import type { Room } from '../../src/shared/messages.ts';
 
-/** The rooms of somebody who has one, which stands at `head`; what is told of it is noted. */
+/** Sets up a client with one room, whose newest seq is `server.head`. Callbacks are recorded in `events`. */
 function world() {
   const server = { room: 'r', name: 'plans', head: 3, messages: 0, postingRestricted: false };
-  const told: unknown[][] = [];
+  const events: unknown[][] = [];
   const note =
     (what: string) =>
     (...said: unknown[]): void => {
-      told.push([what, ...said]);
+      events.push([what, ...said]);
     };
   const calls: Calls = new Calls(
     ({ call }) => {
@@ -34,7 +34,7 @@ function world() {
     () => true,
     () => false,
     {
-      changed: ({ name }: Room) => told.push(['changed', name]),
+      changed: ({ name }: Room) => events.push(['changed', name]),
       gone: note('gone'),
       received: () => undefined,
       reset: note('reset'),
@@ -42,15 +42,15 @@ function world() {
       erased: note('erased'),
     },
   );
-  return { server, rooms, told };
+  return { server, rooms, events };
 }
 
-test('what is erased is told for the browser’s store, also where it happened unheard', async () => {
-  const { server, rooms, told } = world();
+test('erasures are reported to browser storage, including possible ones while offline', async () => {
+  const { server, rooms, events } = world();
   await rooms.refresh();
   server.head = 4;
   rooms.onFrame({ event: { room: 'r', seq: '4', kind: 'erased', goneSeqs: ['2'] } });
-  assert.deepEqual(told.splice(0), [
+  assert.deepEqual(events.splice(0), [
     ['changed', 'plans'],
     ['erased', 'r', ['2']],
     ['changed', 'plans'],
@@ -58,31 +58,31 @@ test('what is erased is told for the browser’s store, also where it happened u
 
   // The room is read again, because its name or topic may have been erased.
   await new Promise(resolve => setImmediate(resolve));
-  told.length = 0;
+  events.length = 0;
 
-  // The session breaks, and nothing happens.
+  // The session reconnects, and nothing happened in between.
   rooms.pause();
   await rooms.refresh();
-  assert.deepEqual(told.splice(0), []);
-  // It breaks again, and something does.
+  assert.deepEqual(events.splice(0), []);
+  // The session reconnects again, and has missed entries.
   server.head = 9;
   rooms.pause();
   await rooms.refresh();
-  assert.deepEqual(told, [
+  assert.deepEqual(events, [
     ['changed', 'plans'],
     ['erased', 'r'],
   ]);
 
-  // It breaks while the newest is counted and not heard of yet.
+  // The session disconnects after the newest entry was counted, but before its event arrived.
   server.head = 10;
   await rooms.refresh();
   rooms.pause();
-  told.length = 0;
+  events.length = 0;
   await rooms.refresh();
-  assert.deepEqual(told, [['erased', 'r']]);
+  assert.deepEqual(events, [['erased', 'r']]);
 });
 
-test('what was said right after an invitation counts as unread', async ({ mock }) => {
+test('a message sent right after an invitation counts as unread', async ({ mock }) => {
   mock.timers.enable({ apis: ['setTimeout'] });
   const { server, rooms } = world();
   server.messages = 1;
@@ -93,18 +93,18 @@ test('what was said right after an invitation counts as unread', async ({ mock }
   assert.equal(rooms.get('r')?.unread, 1);
 });
 
-test('a room’s new name is told', async () => {
-  const { server, rooms, told } = world();
+test('a room’s new name is reported as a change', async () => {
+  const { server, rooms, events } = world();
   await rooms.refresh();
-  server.name = 'deeds';
+  server.name = 'goals';
   await rooms.refresh();
-  assert.deepEqual(told, [
+  assert.deepEqual(events, [
     ['changed', 'plans'],
-    ['changed', 'deeds'],
+    ['changed', 'goals'],
   ]);
 });
 
-test('who may post is kept current, and neither that nor joining a call is unread', async () => {
+test('posting restrictions and call joins do not count as unread', async () => {
   const { server, rooms } = world();
   await rooms.refresh();
   for (const kind of ['posting_restricted', 'posting_opened', 'call_joined']) {
@@ -115,7 +115,7 @@ test('who may post is kept current, and neither that nor joining a call is unrea
   }
 });
 
-test('a count that was made before the person has read on is none any more', async () => {
+test('an unread count from before the latest read mark is ignored', async () => {
   const { server, rooms } = world();
   server.messages = 2;
   await rooms.refresh();
@@ -125,7 +125,7 @@ test('a count that was made before the person has read on is none any more', asy
   assert.equal(rooms.get('r')?.unread, 0);
 });
 
-test('what is read while it is counted, as after a deletion, stays read', async t => {
+test('messages read during a recount stay read', async t => {
   const { server, rooms } = world();
   server.messages = 2;
   await rooms.refresh();
@@ -138,7 +138,7 @@ test('what is read while it is counted, as after a deletion, stays read', async 
   assert.equal(rooms.get('r')?.unread, 0);
 });
 
-test('a room that is out of reach stays in the list, and is followed anew when it is back', async () => {
+test('an unreachable room stays listed, and is followed again when it returns', async () => {
   let listed: object = { rooms: [{ id: 'r', headSeq: '3', asOf: '2026-03-04T14:02:00Z' }] };
   const follows: unknown[] = [];
   const calls: Calls = new Calls(

@@ -4,7 +4,7 @@ import { isBlank, partialFilter, readQuery, requestOf, searchUrl, withPrefixTerm
 
 const read = (address: string) => readQuery(new URLSearchParams(address.split('?')[1]));
 
-test('an address says all of a search, and what makes no sense in it is left out', () => {
+test('a search round-trips through its URL, and invalid parameters are dropped', () => {
   const address =
     '/search?text=%22two+words%22+%26+more&from=a&from=b&in=c&since=2026-03-01&until=2026-03-31&to-me=&with-file=&best=';
   assert.equal(searchUrl(read(address)), address);
@@ -13,13 +13,13 @@ test('an address says all of a search, and what makes no sense in it is left out
   assert.ok(!isBlank(read('/search?in=c')));
 });
 
-test('the last day counts to its end, where the reader is', () => {
+test('the end date includes the whole day in local time', () => {
   const { after = '', before = '' } = requestOf(read('/search?since=2026-02-28&until=2026-02-28'));
   assert.deepEqual([new Date(after).getDate(), new Date(after).getHours()], [28, 0]);
   assert.deepEqual([new Date(before).getDate(), new Date(before).getHours()], [1, 0]);
 });
 
-test('a date that is typed has the offset of its own season', t => {
+test('a typed date uses the UTC offset in effect on that date', t => {
   const { TZ } = process.env;
   t.after(() => {
     if (TZ) process.env.TZ = TZ;
@@ -30,14 +30,14 @@ test('a date that is typed has the offset of its own season', t => {
   assert.deepEqual([offset('offer+on:2026-07-01'), offset('after:2026-01')], [120, 60]);
 });
 
-test('a filter that is being written is completed, and leaves the words before it', () => {
+test('a partial filter is split from the preceding words', () => {
   assert.deepEqual(partialFilter('two words from:an'), { filter: 'from', prefix: 'an', rest: 'two words' });
   assert.deepEqual(partialFilter('in:'), { filter: 'in', prefix: '', rest: '' });
   assert.equal(partialFilter('from:ann and more'), undefined);
   assert.equal(partialFilter('login:ann'), undefined);
 });
 
-test('plain words find longer ones too, but not in quotes, filters and numbers, nor more than the server takes', () => {
+test('plain words become prefix terms, except in quotes, filters, numbers and long queries', () => {
   assert.equal(withPrefixTerms('mockup "of the old" Straße'), 'mockup* "of the old" Straße*');
   for (const text of [
     'to plan* 4711 v1.2',

@@ -11,7 +11,7 @@ const listed = (rooms: Room[], layout: Partial<Layout>, view: View = {}): string
     .map(({ id, rooms }) => `${id}(${rooms.map(({ id }) => id)})`)
     .join(' ');
 
-test('each room stands in one section, talks above rooms, and an archived one only while it is open', () => {
+test('each room is in one section, and an archived room is listed only while open', () => {
   const rooms = [
     room('a'),
     room('b'),
@@ -27,7 +27,7 @@ test('each room stands in one section, talks above rooms, and an archived one on
   );
 });
 
-test('what is said to the reader leads the unread, a muted room stays behind, and the open one keeps its place', () => {
+test('DMs and mentions lead the unread section, which excludes muted rooms', () => {
   const rooms = [
     room('a', { marked: 1 }),
     room('b', { unread: 1, mentions: 1 }),
@@ -43,7 +43,7 @@ test('what is said to the reader leads the unread, a muted room stays behind, an
   assert.equal(listed(rooms, { folded: ['rooms'] }), 'direct(c) rooms(a,b,d)');
 });
 
-test('of many talks the recent and the unread ones are listed', () => {
+test('a long DM list shows only recent and unread DMs', () => {
   const talks = Array.from({ length: RECENT_DMS + 3 }, (_, at) =>
     room(`${at}`, { peer: 'p', active: at, unread: at ? 0 : 1 }),
   );
@@ -54,12 +54,12 @@ test('of many talks the recent and the unread ones are listed', () => {
   );
 });
 
-test('replies count where they are for the reader', () => {
+test('thread replies count as unread only if they concern the user', () => {
   const count = (more: Partial<Room>): number => unreadCount(room('a', { unread: 3, inThreads: 3, ...more }));
   assert.deepEqual([{}, { replies: [4] }, { mentions: 1 }, { unread: 5 }, { peers: [] }].map(count), [0, 1, 1, 2, 3]);
 });
 
-test('500 rooms in sections fit into the settings of an account', () => {
+test('500 rooms in sections fit into an account’s settings', () => {
   const ids = Array.from({ length: 500 }, (_, at) => `${at}`.padStart(32, '0'));
   const { sections } = moveRooms({ ...PLAIN, sections: [{ id: 'own', name: 'Own', rooms: [] }] }, ids, 'own');
   assert.equal(new Set(sections[0]?.rooms).size, 500);

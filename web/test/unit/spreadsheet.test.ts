@@ -11,7 +11,7 @@ function shown(text: string, html: string): string[][] {
   );
 }
 
-test('cells outlive pasting in the forms of Excel, Google Sheets and LibreOffice', () => {
+test('cells pasted from Excel, Google Sheets and LibreOffice are preserved', () => {
   const cells = [
     ['', 'Note', 'Sum'],
     ['a|b', 'two\n"lines"', ''],
@@ -29,7 +29,7 @@ test('cells outlive pasting in the forms of Excel, Google Sheets and LibreOffice
   };
   const quoted = '"two\n""lines"""';
   const forms: Record<string, [string, string]> = {
-    'Excel, whose rows end otherwise than its lines': [
+    'Excel, with different line endings for rows and within cells': [
       `${text(quoted, '\r\n')}\r\n`,
       `<style>br{}</style>${html('\r\n <td class=xl65>', '<br>\r\n  ')}`,
     ],
@@ -38,12 +38,12 @@ test('cells outlive pasting in the forms of Excel, Google Sheets and LibreOffice
       `<google-sheets-html-origin>${html('<td style="">', '<br/>')}`,
     ],
     'LibreOffice, without quotes': [`${text('two\n"lines"', '\n')}\n`, html('\n\t\t<td align="left">', '<br>', '<br>')],
-    'as text alone': [text(quoted, '\n'), ''],
+    'plain text only': [text(quoted, '\n'), ''],
   };
   for (const [name, form] of Object.entries(forms)) assert.deepEqual(shown(...form), cells, name);
 });
 
-test('numbers stand right, and a cell keeps its link', () => {
+test('numbers are right-aligned, and cells keep their links', () => {
   const html = '<table><tr><th>Site<th>Sum<tr><td><a href="https://example.com">Denver</a><td>8,50 €</table>';
   assert.equal(
     tableOf('Site\tSum\nDenver\t8,50 €', html),
@@ -51,7 +51,7 @@ test('numbers stand right, and a cell keeps its link', () => {
   );
 });
 
-test('what is no table, or more than one, is left as it is', () => {
+test('pasted text that is not exactly one table is left unchanged', () => {
   const table = '<table><tr><td>a<td>b<tr><td>c<td>d</table>';
   for (const text of ['one cell\n', 'one\trow\n', 'Look:\na\tb\nc\td']) assert.equal(tableOf(text, table), undefined);
   assert.equal(tableOf('\tif a:\n\treturn', ''), undefined);

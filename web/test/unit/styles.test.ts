@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-/** These are made to be added to anything. */
+/** Utility classes, which may be combined with any other class. */
 const UTILITIES = ['quiet', 'fault'];
 
-test('no class is both a thing of its own and a variant of another, as all style sheets share their names', () => {
+test('no CSS class is used both as a component and as a modifier', () => {
   const css = readdirSync('src', { recursive: true, encoding: 'utf8' })
     .filter(name => name.endsWith('.css'))
     .map(name => readFileSync(`src/${name}`, 'utf8'))

@@ -1,11 +1,11 @@
-// Promise web-works-everywhere: What people type reads as they typed it, unless it is meant as markup beyond doubt.
+// Promise web-works-everywhere: Text is shown as typed, unless it is unambiguously markup.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Inline, inlinesOf, safeLink } from '../../src/model/inline.ts';
 import { type Block, blocksOf, endsInCode, isEmojiOnly, plainText } from '../../src/model/text.ts';
 
-/** What stands there for readers, with marks as `<em>`. */
+/** Renders a text as readers see it, with formatting as tags such as `<em>`. */
 const shown = (text: string): string => {
   const words = (inlines: Inline[]): string =>
     inlines
@@ -31,7 +31,7 @@ const shown = (text: string): string => {
   return walk(blocksOf(text));
 };
 
-test('what people type without a thought of marks stays as it was typed', () => {
+test('text that only resembles markup is shown as typed', () => {
   for (const text of [
     '\\\\fileserver\\projects\\_new\\plan.xlsx',
     'C:\\_old\\*.txt and C:\\new_\\',
@@ -74,7 +74,7 @@ test('what people type without a thought of marks stays as it was typed', () => 
   }
 });
 
-test('marks that are meant are understood', () => {
+test('intended markup is rendered', () => {
   const wanted: Record<string, string> = {
     '**bold** and *so* or _so_, ~~not~~ `code *x*`':
       '<strong>bold</> and <em>so</> or <em>so</>, <del>not</> <code>code *x*</>',
@@ -97,7 +97,7 @@ test('marks that are meant are understood', () => {
   for (const [text, html] of Object.entries(wanted)) assert.equal(shown(text), html);
 });
 
-test('links lead where they are said to, and no further', () => {
+test('links are detected with exact boundaries, and unsafe schemes are rejected', () => {
   const links = (text: string): string[] => {
     const walk = (inlines: Inline[]): string[] =>
       inlines.flatMap(inline => (inline.kind === 'link' ? inline.href : 'inside' in inline ? walk(inline.inside) : []));
@@ -125,7 +125,7 @@ test('links lead where they are said to, and no further', () => {
   }
 });
 
-test('the longest text with nothing but marks is read at once', () => {
+test('a maximum-length text full of markup parses quickly', () => {
   for (const mark of ['*a ', '**a', '`a', '[a](', '> ', '- a\n', 'a@', '_a ', '***', 'a\t\n']) {
     const start = performance.now();
     blocksOf(mark.repeat(16_384 / mark.length));
@@ -133,20 +133,20 @@ test('the longest text with nothing but marks is read at once', () => {
   }
 });
 
-test('notifications have one line without marks', () => {
+test('notification text is one line without markup', () => {
   assert.equal(plainText('**Hello**,\n[Denver](https://example.com)\n\n- one\n- `two`'), 'Hello, Denver one two');
   assert.equal(plainText('24. Dezember: office closed'), '24. Dezember: office closed');
   assert.equal(plainText('1. one\n2. two'), '1. one 2. two');
 });
 
-test('a few emoji alone are large', () => {
+test('emoji-only messages are detected', () => {
   assert.ok(isEmojiOnly('👏'));
   assert.ok(isEmojiOnly('👩‍💻 ❤️'));
   assert.ok(!isEmojiOnly('ok 👏'));
   assert.ok(!isEmojiOnly('12'));
 });
 
-test('a block of code is open until its closing backticks', () => {
+test('a code block stays open until its closing backticks', () => {
   for (const text of ['```', 'see\n```js\ncode', '```\na\n```\n```']) assert.ok(endsInCode(text), text);
   for (const text of ['', '```js\ncode\n```', '```a```', '```a\nb```', 'type ``` first'])
     assert.ok(!endsInCode(text), text);

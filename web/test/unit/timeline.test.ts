@@ -26,7 +26,7 @@ const page = (events: EventJson[], more = {}) => ({
 });
 const texts = (timeline: Timeline) => timeline.rows.map(({ text }) => text);
 
-test('a timeline grows at both ends, and takes nothing that leaves a hole', () => {
+test('a timeline grows at both ends, and ignores data that would leave a hole', () => {
   const timeline = new Timeline(ANN, 3);
   timeline.addPage(page([say(2, 'b'), say(3, 'c')]));
   timeline.addPage(page([say(4, 'd')]));
@@ -39,7 +39,7 @@ test('a timeline grows at both ends, and takes nothing that leaves a hole', () =
   assert.ok(timeline.hasReachedStart);
 });
 
-test('edits, deletions and reactions change their message, and are no rows', () => {
+test('edits, deletions and reactions update their message without adding rows', () => {
   const timeline = new Timeline(ANN, 0);
   for (const next of [
     say(1, 'one'),
@@ -59,7 +59,7 @@ test('edits, deletions and reactions change their message, and are no rows', () 
   assert.deepEqual([second?.text, second?.redacted], ['', true]);
 });
 
-test('reactions that a page has counted are not counted again', () => {
+test('reactions included in a page’s counts are not counted twice', () => {
   const timeline = new Timeline(ANN, 0);
   const reactions = [{ seq: '1', counts: [{ reaction: '🎉', people: '2', own: true }] }];
   const events = [say(1, 'one'), event(2, 'reaction', { targetSeq: '1', reaction: '🎉' })];
@@ -69,7 +69,7 @@ test('reactions that a page has counted are not counted again', () => {
   assert.deepEqual(timeline.find(1)?.reactions, [{ reaction: '🎉', people: 3, own: true }]);
 });
 
-test('an edit that stands far below its message is asked for', () => {
+test('an edit outside the loaded range is reported as missing', () => {
   const timeline = new Timeline(ANN, 0);
   timeline.addPage(page([{ ...say(1, 'old'), changedBySeq: '900' }]));
   assert.deepEqual(timeline.missingEdits(), [900]);
@@ -77,7 +77,7 @@ test('an edit that stands far below its message is asked for', () => {
   assert.deepEqual([timeline.missingEdits(), texts(timeline)], [[], ['new']]);
 });
 
-test('gaps carry the timeline on; only those that a reader wonders about are rows', () => {
+test('gaps advance the timeline, and withheld entries add no row', () => {
   const timeline = new Timeline(ANN, 0);
   timeline.addGap({ room: 'r', fromSeq: '1', toSeq: '4', reason: 'GAP_REASON_BEFORE_MEMBERSHIP' });
   timeline.addEvent(say(5, 'five'));
@@ -89,7 +89,7 @@ test('gaps carry the timeline on; only those that a reader wonders about are row
   );
 });
 
-test('what is erased or over leaves every page, also one that was read before and comes later', () => {
+test('erased and expired messages are removed, even from pages that arrive late', () => {
   const timeline = new Timeline(ANN, 2);
   const threads = [{ seq: '4', replies: '1', lastSeq: '5', lastTime: new Date(5000).toISOString(), people: [BOB] }];
   const edited = { ...say(3, 'a secret'), changedBySeq: '6' };
@@ -112,14 +112,14 @@ test('what is erased or over leaves every page, also one that was read before an
   assert.ok(!JSON.stringify([timeline.rows, timeline.newest(10)]).includes('secret'));
 });
 
-test('a thread loses what is erased, too', () => {
+test('erased replies are removed from a thread', () => {
   const thread = new Timeline(ANN, 5, 2);
   thread.addPage({ events: [say(2, 'root'), { ...say(4, 'reply'), threadSeq: '2' }], fromSeq: '2', toSeq: '5' });
   thread.addEvent(event(6, 'erased', { goneSeqs: ['4'] }));
   assert.deepEqual(texts(thread), ['root', '']);
 });
 
-test('a message says how many have replied, and by whom last', () => {
+test('a thread’s root tracks its reply count and latest authors', () => {
   const timeline = new Timeline(ANN, 0);
   const threads = [{ seq: '1', replies: '1', lastSeq: '2', lastTime: new Date(2000).toISOString(), people: [BOB] }];
   timeline.addPage(page([say(1, 'one'), { ...say(2, 'a reply'), threadSeq: '1' }], { threads }));
@@ -129,7 +129,7 @@ test('a message says how many have replied, and by whom last', () => {
   assert.equal(timeline.find(1)?.thread?.replies, 1);
 });
 
-test('beside its room a thread has its own messages alone, and stays whole', () => {
+test('a thread timeline ignores other messages without leaving a hole', () => {
   const thread = new Timeline(ANN, 5, 2);
   thread.addPage({ events: [say(2, 'root'), { ...say(4, 'reply'), threadSeq: '2' }], fromSeq: '2', toSeq: '5' });
   thread.addEvent(say(6, 'elsewhere'));
@@ -137,7 +137,7 @@ test('beside its room a thread has its own messages alone, and stays whole', () 
   assert.deepEqual([texts(thread), thread.hasReachedStart], [['root', 'reply', 'more'], true]);
 });
 
-test('who opens a file that no scanner could look into is named where it was sent', () => {
+test('the release of an unscannable file is shown as a row', () => {
   const files = [{ name: 'a.zip', state: 'FILE_STATE_UNSCANNABLE' as const }];
   const opened = (seq: number): EventJson =>
     event(seq, 'file_released', { targetSeq: '1', fileVerdict: { file: 1, state: 'FILE_STATE_CLEAN', found: 'ours' } });
@@ -153,12 +153,12 @@ test('who opens a file that no scanner could look into is named where it was sen
   assert.equal(told.rows[0]?.event.files?.[0]?.state, 'FILE_STATE_CLEAN');
 });
 
-test('a file opens once its verdict is there, and an older verdict changes nothing', () => {
+test('a new scan verdict updates a file, and an older verdict is ignored', () => {
   const files = [{ name: 'a' }, { name: 'b', state: 'FILE_STATE_INFECTED' as const }];
   const verdict = (seq: number, file: number) =>
     event(seq, 'file_judged', { targetSeq: '1', fileVerdict: { file, state: 'FILE_STATE_CLEAN' } });
   const timeline = new Timeline(ANN, 0);
-  // The page says what is known by its head.
+  // A page's file states already include all verdicts up to its `headSeq`.
   timeline.addPage(page([event(1, 'message', { files }), verdict(2, 2)], { headSeq: '3' }));
   timeline.addPage(page([verdict(3, 2)]));
   timeline.addEvent(verdict(4, 1));
@@ -168,7 +168,7 @@ test('a file opens once its verdict is there, and an older verdict changes nothi
   );
 });
 
-test('replies stay out of the room unless they mention the reader or nothing else leads to them', () => {
+test('replies are hidden from the room unless they mention the user or lack a visible root', () => {
   const timeline = new Timeline(ANN, 0);
   timeline.addGap({ fromSeq: '1', toSeq: '1', reason: 'GAP_REASON_BEFORE_MEMBERSHIP' });
   timeline.addEvent(say(2, 'root'));
@@ -186,7 +186,7 @@ test('replies stay out of the room unless they mention the reader or nothing els
   );
 });
 
-test('changes of the room are rows, and confirmations are none', () => {
+test('room changes are rows, and read confirmations are not', () => {
   const rows = ['renamed', 'archived', 'unarchived', 'made_private', 'history_shared', 'history_unshared'];
   const timeline = new Timeline(ANN, 0);
   for (const [at, kind] of ['acknowledgement_asked', 'acknowledged', 'acknowledgement_reminded', ...rows].entries())
@@ -197,7 +197,7 @@ test('changes of the room are rows, and confirmations are none', () => {
   );
 });
 
-test('who joined a call is kept once at its message, even if that is read later, and makes no row', () => {
+test('call participants are listed once on the call’s message, without extra rows', () => {
   const timeline = new Timeline(ANN, 1);
   timeline.addEvent(event(2, 'call_joined', { targetSeq: '1' }));
   timeline.addPage(page([say(1, 'link')]));
@@ -209,7 +209,7 @@ test('who joined a call is kept once at its message, even if that is read later,
   );
 });
 
-test('joins and invitations share a row until something else happens or the day ends', () => {
+test('consecutive joins and invitations on one day share a row', () => {
   const timeline = new Timeline(ANN, 0);
   const later = event(5, 'joined', { time: '1970-01-05T00:00:00Z' });
   timeline.addPage(page([event(1, 'joined'), event(2, 'invited'), say(3, 'hi'), event(4, 'joined'), later]));
@@ -220,7 +220,7 @@ test('joins and invitations share a row until something else happens or the day 
   assert.equal(timeline.newest(10).events?.length, 5);
 });
 
-test('whoever is mentioned in a reply that is also sent to the room sees it there once', () => {
+test('a mention in a reply that is also sent to the room appears once', () => {
   const timeline = new Timeline(ANN, 0);
   const seqs = () => timeline.visibleRows().map(({ seq }) => seq);
   timeline.addPage(page([say(1, 'Who?'), event(2, 'message', { text: '@Ann', threadSeq: '1', mentions: [ANN] })]));

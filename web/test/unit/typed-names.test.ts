@@ -8,7 +8,7 @@ test('short names are found in prose, and not in code, addresses, quotes or full
   assert.deepEqual(words('a@b.com `@x` @types/node @Test(1) @5pm https://a.example/@b\n> [A](/x):\n> @bob'), []);
 });
 
-test('people are called by whole words of their names, and by their handles', () => {
+test('a user matches whole words of their name, or their handle', () => {
   const person = { name: 'José van Dam', email: 'jvd@example.com' };
   assert.deepEqual(
     ['jose', 'DAM', 'jvd', 'jo', 'example'].filter(word => hasName(person, word)),
@@ -16,7 +16,7 @@ test('people are called by whole words of their names, and by their handles', ()
   );
 });
 
-test('a room is linked by its longest name and only once, and whoever was chosen stays so', () => {
+test('a room name is linked once by longest match, and selected mentions are kept', () => {
   const rooms = [
     { id: 'a', name: 'ops' },
     { id: 'b', name: 'ops berlin' },

@@ -4,11 +4,11 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { FluentBundle, FluentResource } from '@fluent/bundle';
 
-/** The page's own, and those of parts that few people load. */
+/** The translation folders of the main page and of lazily loaded chunks. */
 const FOLDERS = readdirSync('src', { recursive: true, encoding: 'utf8' })
   .map(path => `src/${path}`)
   .filter(path => path.endsWith('/words'));
-/** The server says them itself, in English. */
+/** Keys without an English translation, because the server's own messages are in English. */
 const IN_ENGLISH = /^refused-/;
 const filesIn = (folder: string) =>
   readdirSync(folder).map(name => [name, readFileSync(`${folder}/${name}`, 'utf8')] as const);
@@ -16,7 +16,7 @@ const keysOf = (text: string): Set<string> =>
   new Set([...text.matchAll(/^([a-z][\w-]*) =/gm)].map(([, key = '']) => key).filter(key => !IN_ENGLISH.test(key)));
 const english = keysOf(FOLDERS.map(folder => readFileSync(`${folder}/en.ftl`, 'utf8')).join('\n'));
 
-test('every language says all that English says, with the same names in it', () => {
+test('every language has the same keys and variables as English', () => {
   for (const folder of FOLDERS) {
     const files = filesIn(folder);
     const wanted = [...keysOf(readFileSync(`${folder}/en.ftl`, 'utf8'))].sort();
@@ -37,7 +37,7 @@ test('the user tutorial names only labels that exist', () => {
   assert.deepEqual(missing, []);
 });
 
-test('each of them can be read', () => {
+test('every translation file parses', () => {
   for (const folder of FOLDERS) {
     for (const [name, text] of filesIn(folder)) {
       const bundle = new FluentBundle('en');
@@ -48,7 +48,7 @@ test('each of them can be read', () => {
   }
 });
 
-test('whatever is done with the record, and whatever is missing of a talk, has words of its own', () => {
+test('every audit event kind and gap reason has a translation', () => {
   const proto = readFileSync('../proto/proto/hansard/v1/event.proto', 'utf8');
   const gaps = [...proto.matchAll(/^ {2}(GAP_REASON_\w+) = [3-9]/gm)].map(([, reason = '']) => reason);
   const deeds =
@@ -61,7 +61,7 @@ test('whatever is done with the record, and whatever is missing of a talk, has w
   }
 });
 
-test('the page asks for no words that are missing, and none are left over', () => {
+test('no translation key is missing or unused', () => {
   const source = readdirSync('src/page', { recursive: true, withFileTypes: true })
     .filter(entry => entry.isFile())
     .map(({ parentPath, name }) => readFileSync(`${parentPath}/${name}`, 'utf8'))
@@ -75,7 +75,7 @@ test('the page asks for no words that are missing, and none are left over', () =
   assert.deepEqual(leftOver, []);
 });
 
-/** The sources of a module and of all that is loaded with it, by their paths. */
+/** Returns the sources of a module and its transitive static imports, by path. */
 function loadedWith(path: string, sources = new Map<string, string>()): Map<string, string> {
   if (sources.has(path)) return sources;
   const source = readFileSync(path, 'utf8');
@@ -85,7 +85,7 @@ function loadedWith(path: string, sources = new Map<string, string>()): Map<stri
   return sources;
 }
 
-test('each part of the page has the words that it asks for, whichever other parts are loaded', () => {
+test('each chunk loads all the translations that it uses', () => {
   const parts = readdirSync('src/page', { recursive: true, encoding: 'utf8' })
     .map(path => `src/page/${path}`)
     .filter(
@@ -111,7 +111,7 @@ test('each part of the page has the words that it asks for, whichever other part
   }
 });
 
-test('no two parts have words of the same name, of which only the first to be loaded would be said', () => {
+test('no translation key is defined in two chunks', () => {
   const keys = FOLDERS.flatMap(folder => [...keysOf(readFileSync(`${folder}/en.ftl`, 'utf8'))]);
   assert.deepEqual(
     keys.filter((key, at) => keys.indexOf(key) < at),
