@@ -1,9 +1,13 @@
 #!/usr/bin/env -S python3 -B
-"""Measures what docs/load-test/performance.md quotes, and prints its tables: scripts/bench.py HANSARD. On a machine that does nothing else.
+"""Runs the benchmarks of docs/load-test/performance.md and prints its tables. Run it on an otherwise idle machine.
 
-TURNS=3 of the standard, paced and idle loads, whose medians are printed; SECONDS_EACH=10 of each load.
-BESIDE='a command that runs another system': it is run in turns with the standard load, and ours is divided by what it says,
-be it `name: value` or a table with one row. LARGE=1: also a million rooms and ten million stored messages, which takes half an hour."""
+Usage: scripts/bench.py HANSARD. Environment variables:
+- TURNS=3: the number of runs of the standard, paced and idle loads. Their medians are printed.
+- SECONDS_EACH=10: the duration of each load.
+- BESIDE=COMMAND: benchmarks another system in turns with the standard load, and prints the ratios. The command must
+  print `name: value` pairs or a table with one row.
+- LARGE=1: also measures with a million rooms and with ten million stored messages, which takes half an hour.
+"""
 
 import json
 import os
@@ -27,7 +31,7 @@ IDLE_SHARDS = (12, 48)
 IDLE_SECONDS = 3 * SECONDS
 NUMBER = r"(\d[\d,]*(?:\.\d+)?)"
 
-# Figures of an append: in the report, what the table calls them, digits behind the point.
+# The metrics of an append load: the key in the report, the column title, and the number of decimal places.
 FIGURES = [
     ("server_cpu_us_per_message", "server CPU us per message", 1),
     ("client_cpu_us_per_message", "of the load itself", 1),
@@ -37,14 +41,14 @@ FIGURES = [
     ("written_bytes_per_message", "bytes written per message", 0),
     ("messages_per_flush", "messages per device flush", 1),
 ]
-# What another system's load may call those that are compared; seconds per million are microseconds each.
+# The names that another system's output may use for each metric. Seconds per million equal microseconds per message.
 NAMES = {
     "server_cpu_us_per_message": ["server_cpu_us_per_message", "srv_cpu_s_per_1m", "server CPU us per message",
                                   "server CPU s/1M"],
     "rate": ["rate", "acked per second", "msgs/s"],
     "ack_p99_ms": ["ack_p99_ms", "p99_ms", "p99 ms"],
 }
-# What else is measured: what, the load, and what is told of its report.
+# The other benchmarks: the row title, the load's arguments, and a template that formats its report.
 OTHERS = [
     ("pages of 100, 32 readers, 64 rooms of 2,000 messages", "history --rooms 64 --messages 2000",
      ("{pages_per_second:,.0f} pages/s, server CPU {server_cpu_us_per_page:,.0f} us a page, p50 {forwards_p50_ms:.1f} and "
@@ -65,8 +69,9 @@ OTHERS = [
 
 
 def load(arguments):
-    """The report of a load on a cluster of its own. One that lost something ends all."""
-    # On the real disk of the checkout: a file system in memory has nothing to sync.
+    """Runs a load on its own cluster and returns the report. Exits if the load fails, for example by losing a message.
+    """
+    # Use the checkout's disk, because an in-memory file system makes fsync free.
     with tempfile.TemporaryDirectory(prefix="bench.", dir=".") as data:
         command = [HANSARD, "load", *arguments.split(), "--dev", "--data", data, "--output", "json"]
         if "--seconds" not in command:
@@ -75,7 +80,7 @@ def load(arguments):
     if done.returncode != 0:
         sys.exit(f"{done.stdout}{done.stderr}bench: {' '.join(command)} failed")
     report = json.loads(done.stdout)
-    # Of all nodes together. Both are counted in one span of time, which is longer than that of the rate.
+    # Totals for all nodes. Messages and fsyncs are counted over the same interval, which is longer than the rate's.
     if report.get("fsyncs_per_second") and "messages" in report:
         report["messages_per_flush"] = report["messages"] / (report["fsyncs_per_second"] * report["measured_seconds"])
     return report
@@ -86,17 +91,19 @@ def repeated(arguments):
 
 
 def beside(command):
-    """What another system's load says of itself, by our names. It goes to the terminal, too."""
+    """Runs another system's benchmark, copies its output to stderr, and returns its metrics under Hansard's names."""
     done = subprocess.run(["bash", "-c", command], stdout=subprocess.PIPE, text=True, check=False)
     sys.stderr.write(done.stdout)
     if done.returncode != 0:
-        sys.exit(f"bench: it failed: {command}")
+        sys.exit(f"bench: command failed: {command}")
     found = {name: figure(done.stdout, aliases) for name, aliases in NAMES.items()}
     return {name: value for name, value in found.items() if value is not None}
 
 
 def figure(said, aliases):
-    """The median of all `name: value` there, else what the first row of a table has below that name."""
+    """Returns the median of all `name: value` pairs in the output, or else the first number in a table column of that
+    name.
+    """
     values = [found for name in aliases for found in re.findall(rf"(?<!\w){re.escape(name)}[\"']?[:=]? ?{NUMBER}", said)]
     if values:
         return statistics.median(map(number, values))
@@ -114,7 +121,7 @@ def number(text):
 
 
 def cell(values, digits):
-    """The median, and the least and the most where there are several."""
+    """Formats the median, followed by the range if there are several values."""
     values = [value for value in values if value is not None]
     if not values:
         return "-"
@@ -148,7 +155,7 @@ def compare(ours, theirs):
 
 
 def memory(what, report):
-    """Of each node, at the end of what was measured."""
+    """Prints the nodes' memory usage at the end of the measurement."""
     nodes = [process["rss_bytes"] / 1e6 for process in report["processes"] if process["name"].startswith("node")]
     line(f"memory of a node {what}", f"{cell(nodes, 0)} MB")
 
@@ -181,7 +188,7 @@ def main():
     append("one publisher, one in flight", [load("append --rooms 1 --publishers 1 --inflight 1 --bytes 200")])
     append("48 shards", [load(f"{STANDARD} --shards 48")])
     if os.environ.get("LARGE"):
-        # The rows of what was stored are compacted once, when flushes follow: in the warm-up.
+        # The preloaded rows are compacted once, after the next flushes. The warm-up keeps that out of the measurement.
         append("beside 1,000,000 rooms", [load(f"{STANDARD} --preload-rooms 1000000 --warmup 60")])
         append("beside 10,000,000 messages", [load(f"{STANDARD} --preload-messages 10000000 --warmup 60")])
         append("standard, at the end", [load(STANDARD)])
@@ -201,6 +208,6 @@ def main():
     memory("after two minutes of the standard load", minutes)
 
 
-# Ctrl-C ends the load that runs, which stops its cluster in order. That it did not pass ends all.
+# Ctrl-C also reaches the running load, which stops its cluster cleanly and fails. That failure exits this script.
 signal.signal(signal.SIGINT, lambda *_: None)
 main()

@@ -1,4 +1,4 @@
-"""How fast the record is exported and verified: a part of scripts/bench.py."""
+"""Measures how fast the audit log is exported and verified. Used by scripts/bench.py."""
 
 import json
 import pathlib
@@ -13,7 +13,7 @@ ENTRIES = re.compile(r"is complete and verified: (\d+) entries")
 
 
 def run(command):
-    """What a command printed, and how many seconds it took."""
+    """Runs a command, and returns its output and its duration in seconds."""
     begun = time.monotonic()
     done = subprocess.run([str(part) for part in command], capture_output=True, text=True, check=False)
     if done.returncode != 0:
@@ -22,7 +22,7 @@ def run(command):
 
 
 def verified(hansard, folder):
-    """Entries that `hansard audit verify` checks in a second of one core's time; and how many there are."""
+    """Runs `hansard audit verify`, and returns the entries verified per CPU second and the number of entries."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
     said, _ = run([hansard, "audit", "verify", folder])
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
@@ -31,7 +31,7 @@ def verified(hansard, folder):
 
 
 def figures(hansard, messages):
-    """Rows for the table: what was measured, and what came of it."""
+    """Yields table rows as (label, result)."""
     with tempfile.TemporaryDirectory(prefix="bench.", dir=".") as folder:
         data, ready, export = (pathlib.Path(folder, name) for name in ("data", "ready", "export"))
         command = [hansard, "dev", "--routers", "1", "--data", data, "--ready-file", ready, "--exit-with-parent"]

@@ -21,7 +21,7 @@ fi
 
 command=$1
 shift
-# Cargo enables the features of dev-dependencies only if a test is among the targets. This one is small.
+# Cargo enables the features of dev-dependencies only if a test is among the targets, so add the small test `tidy`.
 [ "$command" = test ] || set -- --test tidy "$@"
 export NEXT_RUSTC_WRAPPER=${RUSTC_WRAPPER:-} RUSTC_WRAPPER=$PWD/scripts/rustc.sh
 exec cargo --config .cargo/local.toml "$command" --release --locked --workspace --features hansard-cli/failpoints "$@"

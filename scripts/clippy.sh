@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Cargo's RUSTC_WORKSPACE_WRAPPER for lints: clippy in the place of rustc for our own crates. No code is generated: clippy reads the metadata
-# that lies beside each compiled dependency, and writes nothing but its own.
+# Cargo's RUSTC_WORKSPACE_WRAPPER for lints: runs clippy instead of rustc on the workspace's crates. No code is
+# generated. Clippy reads the metadata next to each compiled dependency, and writes only metadata.
 set -euo pipefail
 
 name= directory= suffix= file=
@@ -23,5 +23,5 @@ for argument in "$@"; do
     arguments+=("$argument")
 done
 clippy-driver "${arguments[@]}" -C opt-level=0 -D warnings
-# Cargo repeats whatever left no output. Nobody reads this one: see scripts/lint.sh.
+# Cargo reruns any unit without an output file, so create an empty one. It is never read: see scripts/lint.sh.
 [ -z "$directory" ] || : >"$directory/${file/\%/$name$suffix}"

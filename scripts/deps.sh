@@ -5,10 +5,10 @@ set -euo pipefail
 
 packages=()
 lists=
-want() { # command or file that shows that the package is there, package
+want() { # MARKER PACKAGE: adds PACKAGE unless the command or file MARKER exists
     command -v "$1" >/dev/null 2>&1 || [ -e "$1" ] || packages+=("$2")
 }
-want_any() { # package, then files one of which shows that it is there
+want_any() { # PACKAGE FILE...: adds PACKAGE unless one of the files exists
     local package=$1 file
     shift
     for file in "$@"; do

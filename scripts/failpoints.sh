@@ -2,7 +2,7 @@
 # Fires all fail points. Expects scripts/env.sh.
 #
 # Promise damage-is-never-served.
-# Promise acked-is-durable: Nothing acknowledged is lost when real processes crash, fail or are late at each durable
+# Promise acked-is-durable: No acknowledged message is lost when real processes crash, fail or stall at each durable
 # step and before each ack.
 # Promise retries-are-safe.
 # Promise heals-itself.

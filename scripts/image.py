@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Does in a bare Debian what the last stage of deploy/Dockerfile does, where there is no Docker. scripts/image.py ROOT BUILT
+"""Runs the last stage of deploy/Dockerfile without Docker. Usage: scripts/image.py ROOT BUILT
 
-ROOT is the Debian, BUILT has what the stage before leaves, by its paths there. Prints how the image starts: user, folder and entry point, each
-on a line of its own."""
+ROOT is a minimal Debian. BUILT contains the previous stage's output, at the same paths. Prints the image's user,
+working directory and entry point, one per line.
+"""
 
 from __future__ import annotations
 
@@ -14,20 +15,20 @@ import subprocess
 import sys
 
 DOCKERFILE = pathlib.Path(__file__).resolve().parents[1] / "deploy/Dockerfile"
-# What scripts/packages.sh has a root of.
+# The base image that ROOT stands in for.
 BASE = "debian:12-slim"
 VARIABLES = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
 
 
 def last_stage(text: str) -> list[tuple[str, str]]:
-    """Its instructions, from FROM on."""
+    """Returns the instructions of the Dockerfile's last stage, starting with FROM."""
     lines = "\n".join(line for line in text.splitlines() if not line.startswith("#")).replace("\\\n", "").splitlines()
     found = [(name, rest.strip()) for name, _, rest in (line.partition(" ") for line in lines if line)]
     return found[max(at for at, (name, _) in enumerate(found) if name == "FROM") :]
 
 
 def main(root: pathlib.Path, built: pathlib.Path) -> None:
-    """Carries the instructions out; one that is not known here ends it."""
+    """Executes the instructions. Exits on an unsupported instruction."""
     start = {"USER": "0:0", "WORKDIR": "/"}
     for name, rest in last_stage(DOCKERFILE.read_text(encoding="utf-8")):
         if name == "FROM" and rest == BASE:
@@ -43,7 +44,7 @@ def main(root: pathlib.Path, built: pathlib.Path) -> None:
         elif name in ("USER", "WORKDIR", "ENTRYPOINT"):
             start[name] = rest
         elif name not in ("STOPSIGNAL", "CMD"):
-            sys.exit(f"image.py: the Dockerfile has {name} {rest}, which is not known here")
+            sys.exit(f"image.py: unsupported Dockerfile instruction: {name} {rest}")
     print(start["USER"], start["WORKDIR"], *json.loads(start["ENTRYPOINT"]), sep="\n")
 
 

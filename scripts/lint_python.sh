@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Lints all Python, and checks the types of what is no test. `legacy` has no annotations yet: a file leaves it when it is rewritten.
+# Lints all Python files, type-checks those that are not tests, and runs the unit tests in scripts/. The files in
+# `legacy` are not type-checked yet: remove a file from the list when you rewrite it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

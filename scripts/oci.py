@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
-"""Packs a root directory as a container image: scripts/oci.py ROOT TAG ARCHIVE [GZIP_LEVEL], with how it starts on standard input, as scripts/image.py prints it.
+"""Packs a root directory as a container image. Usage: scripts/oci.py ROOT TAG ARCHIVE [GZIP_LEVEL]
 
-The archive is an OCI layout, which podman, skopeo, containerd and kind take, and has the index that every release of `docker load` reads."""
+Reads the user, working directory and entry point from standard input, in the format of scripts/image.py. The archive
+is an OCI layout for podman, skopeo, containerd and kind. It also has the index that every version of `docker load`
+reads.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ import tempfile
 import typing
 
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"
-# What is in these is of the machine that it is made on, and of trying it.
+# The content of these paths comes from the build machine or from testing the image, so it is left out.
 EMPTY = ("proc", "sys", "dev", "run", "tmp")
 LEFT_OUT = ("etc/resolv.conf", "etc/hostname")
 
@@ -26,7 +29,7 @@ Json = dict[str, typing.Any]
 
 
 class Hashed(io.RawIOBase):
-    """Passes bytes on, and knows their SHA-256."""
+    """A writer that computes the SHA-256 of the bytes passing through it."""
 
     def __init__(self, to: typing.BinaryIO) -> None:
         self.to, self.sha = to, hashlib.sha256()
@@ -40,7 +43,7 @@ class Hashed(io.RawIOBase):
 
 
 def write_layer(root: pathlib.Path, to: typing.BinaryIO, level: int) -> tuple[str, str]:
-    """All files of the root; the digests of the layer as it is stored, and unpacked."""
+    """Writes the root's files as one layer. Returns the layer's compressed and uncompressed digests."""
     stored = Hashed(to)
     with gzip.GzipFile(fileobj=stored, mode="wb", compresslevel=level, mtime=0, filename="") as packed:
         unpacked = Hashed(typing.cast(typing.BinaryIO, packed))

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints what scripts/env.sh set, as shell lines.
+# Prints the variables set by scripts/env.sh as shell commands.
 set -euo pipefail
 
 for name in ROCKSDB_LIB_DIR ROCKSDB_INCLUDE_DIR CXXFLAGS_x86_64_unknown_linux_gnu CARGO_TARGET_DIR; do

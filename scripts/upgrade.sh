@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# A cluster of an earlier release becomes one of this release and goes back, while people talk: upgrade.sh PROGRAM
-# PROGRAM is the earlier release's `hansard`, or that as .zst. Expects scripts/env.sh.
+# Upgrades a cluster from an earlier release and rolls it back, while clients send messages. Expects scripts/env.sh.
+#
+# Usage: scripts/upgrade.sh PROGRAM, where PROGRAM is the earlier release's `hansard`, optionally compressed as .zst.
 set -euo pipefail
 
 program=${1:?"name the program of an earlier release, such as ~/hansard-0.1/hansard"}

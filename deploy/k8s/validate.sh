@@ -44,7 +44,7 @@ YAML
     echo "office-workers $scratch/copy/overlays/office"
 }
 
-check_schemas() { # files
+check_schemas() { # FILE...
     "$venv/bin/python" "$here/schemas.py" "$KUBERNETES" "$@" || fail "schema validation failed for Kubernetes $KUBERNETES"
 }
 
@@ -72,7 +72,7 @@ done
 
 # The Helm chart must be up to date with the base, and must build with each of its values.
 "$venv/bin/python" "$here/../helm/render.py" "$kubectl" --check || fail "the Helm chart is out of date: run deploy/helm/render.sh"
-chart() { # values
+chart() { # VALUES
     "$helm" template hansard "$here/../helm/hansard" --namespace hansard --set "$1"
 }
 own=routers.settings.HANSARD

@@ -101,7 +101,7 @@ def rerun_failures(job: Job, result: Result) -> None:
 
 
 def run_stage(jobs: list[Job], at_once: int) -> list[Result]:
-    """Runs jobs in order, `at_once` at a time. Reruns start when all have finished, so that each runs alone."""
+    """Runs jobs in order, `concurrency` at a time. Reruns start when all have finished, so that each runs by itself."""
     with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
         results = list(pool.map(lambda job: run(job, echo=at_once == 1), jobs))
     for job, result in zip(jobs, results, strict=True):

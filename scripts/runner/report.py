@@ -36,7 +36,7 @@ def summary(results: list[Result]) -> str:
         lines += [f"{test.state.upper()}: {test.name}", f"  log of the first run: {log}"]
         lines += [f"  | {line[:EXCERPT_COLUMNS]}" for line in test.detail.strip().splitlines()[:EXCERPT_LINES]]
     if tests["flaky"]:
-        lines.append("Flaky tests failed once and passed when rerun alone. Fix them in your next change.")
+        lines.append("Flaky tests failed once and passed when rerun by themselves. Fix them in your next change.")
     passed = len(tests["passed"]) + len(tests["flaky"])
     lines.append(f"{passed} passed, {len(tests['failed'])} failed, {len(tests['skipped'])} skipped")
     return "\n".join(lines)
