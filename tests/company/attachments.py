@@ -1,4 +1,4 @@
-"""Files that people send, made here: each opens in the program that it is for."""
+"""Generates the sample attachments. Each is a valid file of its type."""
 
 import io
 import random
@@ -8,7 +8,7 @@ import zlib
 
 
 def picture(rng: random.Random, width: int = 640, height: int = 400) -> bytes:
-    """A PNG of hills below a sky."""
+    """Returns a PNG of hills below a sky."""
     greens = [bytes((70 + 9 * near, 150 - 22 * near, 80 - 6 * near)) for near in range(4)]
     hills = [(0.3 + 0.12 * near + rng.uniform(0, 0.1), rng.randint(2, 90), green) for near, green in enumerate(greens)]
     rows = bytearray()
@@ -34,7 +34,7 @@ def picture(rng: random.Random, width: int = 640, height: int = 400) -> bytes:
 
 
 def pdf(text: str) -> bytes:
-    """One page with one line."""
+    """Returns a one-page PDF with one line of text."""
     line = f"BT /F1 18 Tf 72 720 Td ({text}) Tj ET".encode("latin-1")
     objects = (
         b"<< /Type /Catalog /Pages 2 0 R >>",
@@ -57,7 +57,7 @@ def pdf(text: str) -> bytes:
 
 
 def document(*paragraphs: str) -> bytes:
-    """For a word processor (docx)."""
+    """Returns a Word document (docx)."""
     kinds = "application/vnd.openxmlformats"
     schema = "http://schemas.openxmlformats.org"
     body = "".join(f"<w:p><w:r><w:t>{text}</w:t></w:r></w:p>" for text in paragraphs)
@@ -74,7 +74,7 @@ def document(*paragraphs: str) -> bytes:
     out = io.BytesIO()
     with zipfile.ZipFile(out, "w", zipfile.ZIP_DEFLATED) as archive:
         for name, text in parts.items():
-            # The same seed makes the same bytes.
+            # A fixed timestamp keeps the bytes the same for the same seed.
             archive.writestr(
                 zipfile.ZipInfo(name, (2026, 1, 5, 9, 0, 0)), f'<?xml version="1.0" encoding="UTF-8"?>{text}'
             )
@@ -82,7 +82,7 @@ def document(*paragraphs: str) -> bytes:
 
 
 def attachments(rng: random.Random) -> dict[str, bytes]:
-    """By their names."""
+    """Returns the content of each attachment, by file name."""
     readings = "".join(f"2026-01-{day:02},A-17,{rng.uniform(380, 420):.1f}\n" for day in range(1, 32))
     long = (
         "Protokoll der Durchflussmengenmessgerätekalibrierung "

@@ -1,7 +1,7 @@
 #!/usr/bin/env -S python3 -B
-"""Makes a company in a scratch folder, opens it again, and looks whether all is there.
+"""Generates the sample company in a temporary folder, restarts its cluster, and checks that all data is there.
 
-check.py HANSARD [--seed N] [--messages N], or with --data DATA for a company that was made before.
+Usage: check.py HANSARD [--seed N] [--messages N]. Add --data DATA to check an existing company.
 """
 
 import argparse
@@ -22,7 +22,7 @@ from rooms import MOMENTS, NAMESAKES, ROOMS, TALKS, draw_rooms
 
 def expect(what: str, found: object, wanted: object) -> None:
     if found != wanted:
-        raise SystemExit(f"company: {what}: {str(found)[:300]}, not {str(wanted)[:300]}")
+        raise SystemExit(f"company: {what}: got {str(found)[:300]}, expected {str(wanted)[:300]}")
 
 
 class Look:
@@ -31,7 +31,8 @@ class Look:
         self.people, self.rooms = company["people"], company["rooms"]
 
     def history(self, name: str) -> dict[int, Json]:
-        """All that a member sees of a room, by seq. Events and gaps together have no hole."""
+        """Returns a room's history as a member sees it, by seq. Checks that events and gaps together cover every seq.
+        """
         room, after = self.rooms[name], 0
         events: dict[int, Json] = {}
         reader = next(who for who in room["members"] if who in self.people and "left" not in self.people[who]["roles"])
@@ -47,7 +48,7 @@ class Look:
 
     def everybody(self) -> None:
         listed = self.dev.pages("alice", "ListPeople", "people")
-        # The cluster's own one, which acts for the company's directory, is nobody of the company.
+        # Skip the cluster's own account for the LDAP sync, which is not part of the company.
         found = {person["id"]: person for person in listed if person.get("subject") != "directory by LDAP"}
         expect("people", len(self.people), 300)
         expect(
@@ -60,13 +61,13 @@ class Look:
             expect(f"the name of {who}", told["name"], person["name"])
             expect(f"the office of {who}", told.get("office", ""), person["office"])
             expect(f"whether {who} has left", told.get("inactive", False), "left" in person["roles"])
-        expect("the newest name of somebody", found[self.people[RENAMED[0]]["id"]]["name"], RENAMED[1])
+        expect("the renamed user's name", found[self.people[RENAMED[0]]["id"]]["name"], RENAMED[1])
         groups = {group["name"]: group["id"] for group in self.dev.pages("alice", "ListGroups", "groups")}
         expect("groups", groups, self.company["groups"])
 
     def all_rooms(self) -> None:
         kinds = [room["kind"] for room in self.rooms.values()]
-        expect("rooms and direct talks", (len(kinds) - kinds.count("direct"), kinds.count("direct")), (ROOMS, TALKS))
+        expect("rooms and DMs", (len(kinds) - kinds.count("direct"), kinds.count("direct")), (ROOMS, TALKS))
         with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:
             histories = dict(zip(self.rooms, pool.map(self.history, self.rooms), strict=True))
         busiest = self.company["busiest"]
@@ -83,17 +84,17 @@ class Look:
 
         for what, place in special.items():
             if "seq" in place and what != "erased":
-                expect(f"whether there is something at the place of {what}", bool(event(what)), True)
-        expect("what was erased", event("erased"), {})
-        expect("what was redacted", event("redacted").get("text", ""), "")
-        expect("whether it is known as edited", "changedBySeq" in event("edited"), True)
-        expect("what was released", event("released")["text"], special["released"]["text"])
-        expect("who released it", event("released")["releasedBy"], self.people["erin"]["id"])
-        expect("who is mentioned", event("mention")["mentions"], [self.people["bob"]["id"]])
-        expect("whether it was automatic", event("answer of somebody absent")["automatic"], True)
+                expect(f"whether the event for {what} exists", bool(event(what)), True)
+        expect("the erased message", event("erased"), {})
+        expect("the redacted text", event("redacted").get("text", ""), "")
+        expect("whether the message is marked as edited", "changedBySeq" in event("edited"), True)
+        expect("the released text", event("released")["text"], special["released"]["text"])
+        expect("the releasing reviewer", event("released")["releasedBy"], self.people["erin"]["id"])
+        expect("the mentioned users", event("mention")["mentions"], [self.people["bob"]["id"]])
+        expect("whether the out-of-office reply is automatic", event("answer of somebody absent")["automatic"], True)
         texts = [event.get("text") for event in histories[MOMENTS].values()]
         expect(
-            "what nobody has released",
+            "whether unreleased texts are visible",
             [special[what]["text"] in texts for what in ("held", "rejected")],
             [False, False],
         )
@@ -102,21 +103,23 @@ class Look:
         expect("files", sent, files)
 
     def namesakes(self, history: dict[int, Json]) -> None:
-        """They have one name, and nobody takes one for the other."""
+        """Checks that two users with the same name are never confused."""
         one, other = (self.people[who] for who in ("ann.smith", "ann.smith2"))
-        expect("their names", one["name"], other["name"])
+        expect("the namesakes' names", one["name"], other["name"])
         for who, person, mentioned in (("ann.smith", one, other), ("ann.smith2", other, one)):
             event = history[self.company["special"][f"by {who}"]["seq"]]
-            expect(f"who wrote as {who}", (event["sender"], event["mentions"]), (person["id"], [mentioned["id"]]))
+            expect(f"the sender and mentions of the message by {who}", (event["sender"], event["mentions"]), (person["id"], [mentioned["id"]]))
         found = self.dev.call("alice", "FindPeople", query="ann smith")["people"]
-        expect("who is found by that name", {person["id"] for person in found}, {one["id"], other["id"]})
+        expect("the users found by the shared name", {person["id"] for person in found}, {one["id"], other["id"]})
 
     def rules(self) -> None:
-        """The wall stands: who sells finds nobody who certifies."""
+        """Checks the information barrier (Sales cannot find users in Certification), and that the demo users have
+        rooms.
+        """
         hidden = next(person for person in self.people.values() if person["department"] == "Certification")
         for who, wanted in (("dave", 0), ("alice", 1)):
             found = self.dev.call(who, "FindPeople", query=hidden["name"]).get("people", [])
-            expect(f"how many {who} finds", len(found), wanted)
+            expect(f"the number of users that {who} finds", len(found), wanted)
         for who in DEMO:
             expect(
                 f"whether {who} has rooms",
@@ -135,19 +138,19 @@ def use_in_browser(hansard: pathlib.Path, data: pathlib.Path) -> None:
     run = pathlib.Path(__file__).resolve().parents[2] / "web" / "run.sh"
     named = {"PROGRAM": str(hansard.resolve()), "COMPANY": str(data.resolve())}
     if subprocess.run([run, "test", "company"], env=os.environ | named, check=False).returncode:
-        raise SystemExit("company: the web client's tests fail in it")
+        raise SystemExit("company: the web client's tests failed")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("hansard", type=pathlib.Path, help="the program")
+    parser.add_argument("hansard", type=pathlib.Path, help="the hansard binary")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--messages", type=int, default=MESSAGES, help=HOW_MANY)
-    parser.add_argument("--data", type=pathlib.Path, help="a company that is there already")
-    parser.add_argument("--browser", action="store_true", help="runs the web client's tests in it afterwards")
+    parser.add_argument("--data", type=pathlib.Path, help="the data directory of an existing company")
+    parser.add_argument("--browser", action="store_true", help="also run the web client's tests against the company")
     asked = parser.parse_args()
     expect(
-        "whether a seed draws the same twice",
+        "whether generation is deterministic",
         drawn(asked.seed, asked.messages) == drawn(asked.seed, asked.messages),
         True,
     )
@@ -163,7 +166,7 @@ def main() -> None:
             look.all_rooms()
             look.rules()
         print(
-            f"company: {len(look.people)} people and {len(look.rooms)} rooms are as they were made; "
+            f"company: {len(look.people)} people and {len(look.rooms)} rooms are intact; "
             f"opened and read in {time.monotonic() - began:.0f} s",
             flush=True,
         )

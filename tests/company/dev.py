@@ -1,4 +1,4 @@
-"""A cluster of `hansard dev`, and how people, directories and operators speak to it."""
+"""Runs a `hansard dev` cluster, and calls it as a user, a SCIM directory or an operator."""
 
 import base64
 import http.client
@@ -17,8 +17,7 @@ from typing import Any, Self
 
 Json = dict[str, Any]
 
-# Seconds a cluster may take to serve or to stop, and a call to be answered: far beyond what they take, so that no slow
-# machine fails.
+# Seconds to wait for a cluster to start or stop, or for a response. It is generous, so that slow machines pass.
 PATIENCE = 120
 SERVICES = {
     "AccountService": "AskAct ConfirmAct CreateBot SetPersonZone",
@@ -32,7 +31,7 @@ SERVICE_OF = {method: service for service, methods in SERVICES.items() for metho
 
 
 class Refused(Exception):
-    """A call that was not done, and why."""
+    """A refused call, with its error reason."""
 
     def __init__(self, what: str, status: int, said: Json) -> None:
         details = said.get("details") or [{}]
@@ -41,9 +40,9 @@ class Refused(Exception):
 
 
 class Dev:
-    """Runs while it is entered. With `ready` it speaks to a cluster that runs already, and leaves it running."""
+    """A context manager that runs a cluster. With `ready`, it attaches to a running cluster and leaves it running."""
 
-    # Further options of `hansard dev`.
+    # Extra options for `hansard dev`.
     options: tuple[str, ...] = ()
 
     def __init__(self, hansard: pathlib.Path, data: pathlib.Path, ready: pathlib.Path | None = None) -> None:
@@ -52,9 +51,9 @@ class Dev:
         self._issuing: dict[str, threading.Lock] = {}
         self._processes: list[subprocess.Popen[bytes]] = []
         self._connections = threading.local()
-        # Once something has failed nothing more is asked for, so that all threads end.
+        # After a failure no more requests are sent, so that all threads finish.
         self.has_failed = False
-        # One draw for all, and a count: nobody else draws it, and ids that ascend cost the nodes less.
+        # Request ids are a random prefix plus a counter. They are unique, and ascending ids are cheaper for the nodes.
         self._drawn, self._count = secrets.token_hex(10), itertools.count()
 
     def __enter__(self) -> Self:
@@ -65,7 +64,7 @@ class Dev:
             ready = self.data / "company" / "ready.json"
             ready.unlink(missing_ok=True)
             self._start("dev", "--data", self.data, "--ready-file", ready, *self.options)
-            self._until("the cluster serves", ready.exists)
+            self._until("the cluster is ready", ready.exists)
         found = json.loads(ready.read_text())
         self.ready: Json = found
         self.address = found["routers"][0]["ws"].split("/")[2]
@@ -83,7 +82,7 @@ class Dev:
             (self.data / "company" / "ready.json").unlink()
 
     def _start(self, *arguments: str | pathlib.Path) -> pathlib.Path:
-        """A process that ends with this one. Returns the file that has what it writes."""
+        """Starts a process that exits with this script. Returns the path of its log."""
         log = self.data / "company" / f"{arguments[0]}.log"
         log.parent.mkdir(parents=True, exist_ok=True)
         with open(log, "wb") as out:
@@ -96,12 +95,12 @@ class Dev:
         while not (answer := done()):
             if self._processes and self._processes[-1].poll() is not None or time.monotonic() > until:
                 logs = "\n".join(path.read_text()[-2000:] for path in (self.data / "company").glob("*.log"))
-                raise SystemExit(f"it never comes to this: {what}\n{logs}")
+                raise SystemExit(f"gave up waiting until: {what}\n{logs}")
             time.sleep(pause)
         return answer
 
     def _door(self) -> str:
-        """A router of the DMZ, by which people from outside come in: `hansard dev` has none."""
+        """Starts a DMZ router for external users, which `hansard dev` lacks. Returns its address."""
         listen = [f"--{of}-listen=127.0.0.1:0" for of in ("grpc", "ws", "metrics")]
         log = self._start("router", "--config", self.data / "dev/router1.toml", "--zone=dmz", *listen)
 
@@ -110,12 +109,12 @@ class Dev:
             runs = [json.loads(line) for line in lines if b'"router runs"' in line and line.endswith(b"\n")]
             return runs[0] if runs else None
 
-        found: Json = self._until("a router of the DMZ runs", addresses)
-        self._until("it serves", lambda: self.http("GET", found["metrics"], "/readyz")[0] == 200)
+        found: Json = self._until("the DMZ router runs", addresses)
+        self._until("the DMZ router is ready", lambda: self.http("GET", found["metrics"], "/readyz")[0] == 200)
         return str(found["ws"])
 
     def command(self, *arguments: str | pathlib.Path, who: str | None = None) -> str:
-        """What a command answers, as typed by somebody."""
+        """Runs a CLI command, optionally as a user, and returns its output."""
         own = {"HANSARD_TOKEN": self.token(who), "HANSARD_ROUTER": self.ready["routers"][0]["grpc"]} if who else {}
         done = subprocess.run([self.hansard, *arguments], env=os.environ | own, capture_output=True, text=True, check=False)
         if done.returncode:
@@ -125,7 +124,7 @@ class Dev:
         return done.stdout.strip()
 
     def token(self, who: str) -> str:
-        """The issuer's, or what somebody was given by `keep`."""
+        """Returns the token stored by `set_token`, or else a token from the development issuer."""
         with self._issuing.setdefault(who, threading.Lock()):
             if who not in self._tokens:
                 known = self.ready["tokens"].get(who)
@@ -136,9 +135,9 @@ class Dev:
         self._tokens[who] = token
 
     def come_back(self, who: str) -> None:
-        """Waits until a new token of theirs is taken.
+        """Waits until a new token of a reactivated user is accepted.
 
-        Routers allow for an issuer whose clock is ahead, so they refuse what is issued just after a revocation, too.
+        Routers allow for an issuer whose clock is ahead, so they also refuse tokens issued just after a revocation.
         """
 
         def admitted() -> bool:
@@ -151,7 +150,7 @@ class Dev:
                 return False
             return True
 
-        self._until(f"{who} is let in again", admitted, pause=0.5)
+        self._until(f"{who} can sign in again", admitted, pause=0.5)
 
     def request_id(self) -> str:
         return f"{self._drawn}{next(self._count):012x}"
@@ -159,7 +158,9 @@ class Dev:
     def http(
         self, method: str, address: str, path: str, body: bytes | None = None, headers: dict[str, str] | None = None
     ) -> tuple[int, http.client.HTTPMessage, bytes]:
-        """By this thread's own connection. One that was idle is closed and opened anew: all may be asked again."""
+        """Sends a request on this thread's connection. Reconnects if the connection was closed; all requests are safe
+        to retry.
+        """
         kept: dict[str, http.client.HTTPConnection] = self._connections.__dict__
         for _ in range(3):
             if self.has_failed:
@@ -171,12 +172,13 @@ class Dev:
                 return answer.status, answer.headers, answer.read()
             except (http.client.HTTPException, ConnectionError):
                 kept.pop(address).close()
-        raise SystemExit(f"http://{address} does not answer")
+        raise SystemExit(f"http://{address} does not respond")
 
     def ask(self, method: str, address: str, path: str, body: Any, headers: dict[str, str]) -> tuple[int, Json]:
-        """Until it is answered: the same is sent again, with its id.
+        """Sends a JSON request, and retries it with the same request id until it gets a final response.
 
-        429 has done nothing, 503 and 504 may have done it, and whoever's role has changed must come in anew.
+        After 429 the request had no effect, and after 503 or 504 its outcome is unknown. A user whose role has
+        changed gets 401 and must authenticate again.
         """
         data = None if body is None else json.dumps(body).encode()
         until = time.monotonic() + PATIENCE
@@ -188,7 +190,7 @@ class Dev:
             time.sleep(float(said.get("retry-after") or 0.1))
 
     def call(self, who: str, method: str, outside: bool = False, **body: Any) -> Json:
-        """What a call answers somebody; it gets its request id here if it changes something."""
+        """Calls an API method as a user and returns the response. Adds a request id if the method changes state."""
         if not method.startswith(("Get", "List", "Find")):
             body.setdefault("requestId", self.request_id())
         path = f"/v1/call/{SERVICE_OF[method]}/{method}"
@@ -199,7 +201,7 @@ class Dev:
         return answer
 
     def pages(self, who: str, method: str, items: str, **body: Any) -> list[Json]:
-        """All items of a list."""
+        """Returns the items of all pages of a list method."""
         found: list[Json] = []
         token = ""
         while True:
@@ -210,7 +212,7 @@ class Dev:
                 return found
 
     def scim(self, method: str, path: str, body: Json | None = None) -> Json:
-        """As the company's directory does it."""
+        """Sends a SCIM request as the company's directory."""
         headers = {"authorization": f"Bearer {self.token('directory')}", "content-type": "application/scim+json"}
         status, answer = self.ask(method, self.address, f"/scim/v2/{path}", body, headers)
         if status >= 300:
@@ -218,7 +220,7 @@ class Dev:
         return answer
 
     def upload(self, who: str, name: str, content: bytes) -> str:
-        """A file that is in no message yet."""
+        """Uploads a file and returns its id. The file is not attached to a message yet."""
         own = {"authorization": f"Bearer {self.token(who)}", "tus-resumable": "1.0.0"}
         named = f"filename {base64.b64encode(name.encode()).decode()}"
         begin = own | {"upload-length": str(len(content)), "upload-metadata": named}

@@ -1,9 +1,9 @@
 #!/usr/bin/env -S python3 -B
-"""Makes a company that looks lived in: make.py HANSARD DATA [--seed N] [--messages N] [--ready-file FILE].
+"""Generates a realistic sample company. Usage: make.py HANSARD DATA [--seed N] [--messages N] [--ready-file FILE]
 
-300 people of three offices and from outside, 200 rooms, 60 direct talks, 7,500 messages. `hansard dev --data DATA`
-opens it then, and DATA/company.json says who and what is where. The same seed makes the same people, rooms and texts;
-ids and times differ, as times are those of the making. With --ready-file it fills a new cluster that runs on DATA.
+It has 300 users (in three offices, or external), 200 rooms, 60 DMs and 7,500 messages. Open it with `hansard dev
+--data DATA`. DATA/company.json lists its users, rooms and example messages. The same seed gives the same users,
+rooms and texts, but ids and timestamps differ. With --ready-file, it fills a new cluster that already runs on DATA.
 """
 
 import argparse
@@ -25,15 +25,15 @@ from rooms import BUSY, COMMON, MOMENTS, NAMESAKES, SPLIT, draw_rooms
 from script import Room
 from staff import Staff
 
-# In the busiest room.
+# The default number of messages in the busiest room.
 MESSAGES = 5000
-HOW_MANY = f"how many the busiest room has, which takes most of the time (default: {MESSAGES})"
-# Calls under way: more of them only wait for each other on two cores.
+HOW_MANY = f"the number of messages in the busiest room, which dominates the run time (default: {MESSAGES})"
+# The number of concurrent calls. On two cores, more would only queue.
 AT_ONCE = 8
 
 
 def split(maker: Maker, room: Room) -> None:
-    """The wall goes through a room that was there before: whoever sells must leave it."""
+    """Waits until the new information barrier has removed the Sales members from an existing room."""
     seq = maker.heads[room.name]
     for who in room.members:
         if maker.staff.people[who].department == "Sales":
@@ -43,7 +43,7 @@ def split(maker: Maker, room: Room) -> None:
 
 
 def show(maker: Maker, rooms: list[Room]) -> None:
-    """People talk there, and then comes one of everything."""
+    """Fills these rooms, and then adds an example of each kind of message."""
     for room in rooms:
         maker.fill(room)
     for step in (moments.texts, moments.changes, moments.mentions, moments.files, moments.rules):
@@ -51,7 +51,7 @@ def show(maker: Maker, rooms: list[Room]) -> None:
 
 
 def talk(maker: Maker, rooms: dict[str, Room], pool: concurrent.futures.Executor) -> None:
-    """In all rooms at once. One after the other is said in each, so that the longest talks begin first."""
+    """Fills all rooms concurrently. Each room's steps are sequential, so the largest rooms start first."""
     shown = [rooms.pop(MOMENTS), rooms.pop(NAMESAKES)]
     order = sorted(rooms.values(), key=lambda room: -room.messages)
     talks = [pool.submit(maker.fill, order[0]), pool.submit(show, maker, shown)]
@@ -61,7 +61,7 @@ def talk(maker: Maker, rooms: dict[str, Room], pool: concurrent.futures.Executor
 
 
 def fill(dev: Dev, seed: int, messages: int) -> Json:
-    """Returns who and what is where."""
+    """Generates the company in the cluster, and returns the content of company.json."""
     rng = random.Random(seed)
     people = draw_people(rng)
     rooms = draw_rooms(rng, people, messages)
@@ -92,7 +92,7 @@ def fill(dev: Dev, seed: int, messages: int) -> Json:
 
 
 def told(maker: Maker, rooms: dict[str, Room]) -> Json:
-    """What company.json says, beside seed and name. People are named by their subjects."""
+    """Returns the users, groups, rooms and examples for company.json. Users are keyed by their subjects."""
     staff = maker.staff
     names = {who: person.name for who, person in staff.people.items()} | dict([RENAMED])
     return {
@@ -129,7 +129,7 @@ def make(
 ) -> Json:
     if (data / "company.json").exists() or ready is None and (data / "dev").exists():
         raise SystemExit(
-            f"make.py: there is a cluster in {data} already: name a folder that is new, or delete this one"
+            f"make.py: {data} already contains a cluster: choose a new folder, or delete it"
         )
     with Dev(hansard, data, ready) as dev:
         company = fill(dev, seed, messages)
@@ -139,12 +139,12 @@ def make(
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("hansard", type=pathlib.Path, help="the program")
-    parser.add_argument("data", type=pathlib.Path, help="the data directory, which is made")
-    parser.add_argument("--seed", type=int, default=1, help="what is drawn goes by it (default: 1)")
+    parser.add_argument("hansard", type=pathlib.Path, help="the hansard binary")
+    parser.add_argument("data", type=pathlib.Path, help="the data directory to create")
+    parser.add_argument("--seed", type=int, default=1, help="the random seed (default: 1)")
     parser.add_argument("--messages", type=int, default=MESSAGES, help=HOW_MANY)
     parser.add_argument(
-        "--ready-file", type=pathlib.Path, help="of a new cluster that runs on DATA; it is left running"
+        "--ready-file", type=pathlib.Path, help="the ready file of a new cluster on DATA; the cluster keeps running"
     )
     asked = parser.parse_args()
     began = time.monotonic()

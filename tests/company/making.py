@@ -1,4 +1,4 @@
-"""Does what a script says, and notes what came of it."""
+"""Executes the planned steps against the cluster, and records the results."""
 
 import threading
 import time
@@ -10,7 +10,7 @@ from staff import Staff
 
 
 class Maker:
-    """Rooms by their names: their ids, the seq of their newest entry, and who is in them."""
+    """Runs calls, and tracks each room's id, newest seq and members by room name."""
 
     def __init__(self, staff: Staff, files: dict[str, bytes]) -> None:
         self.staff, self.dev, self.files = staff, staff.dev, files
@@ -21,7 +21,7 @@ class Maker:
         self._noting = threading.Lock()
 
     def do(self, who: str, method: str, **body: Any) -> Json:
-        """People, groups and files go by their names."""
+        """Calls a method, after replacing the names of users, groups and files with their ids."""
         ids = self.staff.ids
         if "person" in body:
             body["person"] = ids[body["person"]]
@@ -35,7 +35,7 @@ class Maker:
         return self.dev.call(who, method, outside=person is not None and person.zone == "outside", **body)
 
     def act(self, who: str, method: str, name: str, of: int | None = None, **body: Any) -> int:
-        """In a room. Returns the seq of what it made."""
+        """Calls a method in a room, and returns the seq of the new entry."""
         if of is not None:
             body[TARGET.get(method, "targetSeq")] = str(of)
         answer = self.do(who, method, room=self.ids[name], **body)
@@ -50,11 +50,12 @@ class Maker:
         return seq
 
     def _judged(self, who: str, name: str, seq: int, files: int) -> None:
-        """The verdict on a file is an entry of its own: it is waited for, so that it has the same place each time."""
+        """Waits for the virus scan verdicts. Each is a separate entry, so waiting keeps the seqs the same in every run.
+        """
         self.entry(who, name, seq + files - 1, "file_judged")
 
     def entry(self, who: str, name: str, after: int, kind: str) -> int:
-        """Waits for something that the servers do by themselves. Returns its seq."""
+        """Waits for an entry that the servers add by themselves, and returns its seq."""
         until = time.monotonic() + PATIENCE
         while time.monotonic() < until:
             page = self.do(who, "ListHistory", room=self.ids[name], afterSeq=str(after), pageSize=100)
@@ -63,10 +64,10 @@ class Maker:
                 if event["kind"] == kind:
                     return int(event["seq"])
             time.sleep(0.02)
-        raise SystemExit(f"{name} never gets an entry {kind} after {after}")
+        raise SystemExit(f"{name} got no {kind} entry after seq {after}")
 
     def refused(self, reason: str, who: str, method: str, name: str, **body: Any) -> None:
-        """It is what a rule is for."""
+        """Calls a method in a room, and expects a refusal with this reason."""
         try:
             self.act(who, method, name, **body)
         except Refused as refused:
@@ -76,7 +77,7 @@ class Maker:
         raise SystemExit(f"{method} in {name} is not refused with {reason}")
 
     def note(self, what: str, name: str, seq: int, **more: Any) -> int:
-        """For company.json."""
+        """Records an example message for company.json, and returns its seq."""
         with self._noting:
             self.special[what] = {"room": name, "seq": seq} | more
         return seq
@@ -91,7 +92,9 @@ class Maker:
         self.members[room.name] = list(room.members) if room.direct else [room.owner]
 
     def _invite_guest(self, room: Room, guest: str) -> None:
-        """Whoever is there did not ask for a contact with them. The room's leader may hear of it after it was answered."""
+        """Approves the guest for the room, then invites them. Retries, since the room's leader may learn of the
+        approval late.
+        """
         self.do("ruth.abelard", "AllowContact", room=self.ids[room.name], person=guest)
         until = time.monotonic() + PATIENCE
         while True:
@@ -104,7 +107,7 @@ class Maker:
             time.sleep(0.1)
 
     def fill(self, room: Room) -> None:
-        """Invites everybody and has them talk, one after the other: the order within a room is always the same."""
+        """Invites the members and runs the room's steps sequentially, so the order within a room is always the same."""
         if room.name not in self.ids:
             self.open(room)
         for member in () if room.direct else room.members[1:]:

@@ -1,4 +1,4 @@
-"""One of each thing that can become of a message, in one room, for tests and pictures to find."""
+"""Adds an example of each kind of message, mostly in one room, for tests and screenshots."""
 
 from making import Maker
 from people import LONG_NAME
@@ -8,7 +8,7 @@ from tongues import CODE, LONG_LINK, LONG_WORD, MARKDOWN, MIXED, TABLE, TAGS, TA
 
 
 def texts(maker: Maker) -> None:
-    """In each language and form."""
+    """Sends a message in each language and format."""
     note, act, room = maker.note, maker.act, MOMENTS
     speakers = {"de": "bob", "hi": "ananya.sharma", "ja": "chen.xiaoming", "ar": "layla.khatib", "he": "alice"}
     for language, who in speakers.items():
@@ -31,7 +31,7 @@ def changes(maker: Maker) -> None:
     edited = note("edited", room, act("bob", "SendMessage", room, text="The courier comes at three."))
     for text in ("The courier comes at four.", "The courier comes at half past four, as he says."):
         act("bob", "EditMessage", room, edited, text=text)
-    taken = note("redacted", room, act("dave", "SendMessage", room, text="This was meant for somebody else."))
+    taken = note("redacted", room, act("dave", "SendMessage", room, text="This was meant for another room."))
     act("dave", "RedactMessage", room, taken)
     hidden = note("redacted by an owner", room, act("carol", "SendMessage", room, text="The code of the door is 4711."))
     act("bob", "RedactMessage", room, hidden, reason="no codes in rooms")
@@ -103,7 +103,7 @@ def files(maker: Maker) -> None:
 
 
 def rules(maker: Maker) -> None:
-    """One text is released, one rejected, and one still waits for a reviewer."""
+    """Sends three messages that are held for review: one is released, one is rejected, and one stays held."""
     note, act, room = maker.note, maker.act, MOMENTS
     ordered = {
         "released": f"The test card of the shop is {CARD}.",
@@ -133,7 +133,7 @@ def rules(maker: Maker) -> None:
 
 
 def absences(maker: Maker) -> None:
-    """Some are away, some will be, and one answers by himself to whoever writes."""
+    """Sets current and future out-of-office notes, and triggers one automatic reply."""
     away = {
         "availability": "AVAILABILITY_AWAY",
         "note": "at sea",
@@ -159,7 +159,7 @@ def absences(maker: Maker) -> None:
 
 
 def endings(maker: Maker) -> None:
-    """What becomes of rooms, and of those in them."""
+    """Closes a room, has members leave and return, and sets notification preferences."""
     maker.note("longest text", CLOSED, maker.act("bob", "SendMessage", CLOSED, text=WHOLE_REPORT))
     maker.do("omar.farouk", "CloseRoom", room=maker.ids[CLOSED], reason="The new intranet is there.")
     maker.note("closed", CLOSED, maker.entry("bob", CLOSED, maker.heads[CLOSED], "closed"))
@@ -168,7 +168,7 @@ def endings(maker: Maker) -> None:
     maker.note(
         "asked to come back", LEFT, maker.act("bob", "InviteMember", LEFT, person=gone, role="ROLE_MEMBER"), person=gone
     )
-    maker.members[LEFT].remove(gone)  # Nobody is kept in a room: it is hers to come.
+    maker.members[LEFT].remove(gone)  # The user is only invited back: she is not a member until she joins.
     maker.act("cagla.ozturk", "LeaveRoom", LEFT)
     maker.note("came back", LEFT, maker.act("cagla.ozturk", "JoinRoom", LEFT), person="cagla.ozturk")
     maker.act("alice", "SetRoomNotify", BUSY, notify="ROOM_NOTIFY_MENTIONS")

@@ -1,4 +1,4 @@
-"""Names, titles and departments from which a company is drawn. All are made up."""
+"""Names, titles and departments for the sample company. All are fictional."""
 
 from typing import NamedTuple
 
@@ -48,7 +48,7 @@ OFFICES = {
     ),
 }  # fmt: skip
 
-# How many of a hundred work there, and as what.
+# Each department's share of the staff in per cent, and its job titles.
 DEPARTMENTS: dict[str, tuple[int, str]] = {
     "Engineering": (
         31,
@@ -67,7 +67,7 @@ DEPARTMENTS: dict[str, tuple[int, str]] = {
     "Operations": (9, "Production planner|Warehouse lead|Quality inspector|Logistics coordinator|Assembly technician"),
 }
 
-# Partners and customers, each with the people who come in from there.
+# Partner and customer companies, each with its external users.
 OUTSIDE = {
     "Lumenfjord Pumps": ["Sigrid Halvorsdatter", "Torvald Ekelund", "Astrid Nymoen"],
     "Okafor & Vale Harbours": ["Chidi Umeh", "Rosamund Vale", "Ngozi Okafor"],

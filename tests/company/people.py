@@ -1,4 +1,4 @@
-"""Who works in a company: 300 people, drawn by a seed, but for a few whom tests and pictures look for."""
+"""Generates the company's 300 users from a seed, apart from a few fixed users that tests and screenshots rely on."""
 
 import dataclasses
 import random
@@ -13,7 +13,7 @@ LONG_NAME = "Maximiliane Wilhelmine Charlotte von Hohenfels-Wittgenbruck zu Ober
 
 @dataclasses.dataclass(frozen=True)
 class Person:
-    """`subject` is by what the issuer knows them, and their name in commands such as `hansard dev env`."""
+    """A user. `subject` is their id at the token issuer, and their name in commands such as `hansard dev env`."""
 
     subject: str
     name: str
@@ -28,7 +28,7 @@ class Person:
         return f"{self.subject}@{DOMAIN}"
 
 
-# The first five can be chosen at the sign-in page of `hansard dev`.
+# The fixed users. The first five are offered on the sign-in page of `hansard dev`.
 CAST = (
     Person("alice", "Alice Whitfield", "Boston", "IT", "Head of IT", roles=("operator",)),
     Person("bob", "Bob Hartnell", "Denver", "Support", "Head of support"),
@@ -54,19 +54,19 @@ CAST = (
     Person("tobias.wren", "Tobias Wren", "Boston", "Product", "Technical writer", roles=("left",)),
 )
 DEMO = tuple(person.subject for person in CAST[:5])
-# What she is called after she has written.
+# The subject and new name of a user who is renamed after sending messages.
 RENAMED = ("maria.keller", "Maria Brandt")
 
 
 def subject_of(name: str) -> str:
-    """Such as joerg.hinterhuber."""
+    """Derives a subject from a name, such as joerg.hinterhuber."""
     plain = name.replace("ö", "oe").replace("ä", "ae").replace("ü", "ue")
     letters = unicodedata.normalize("NFKD", plain).encode("ascii", "ignore").decode().lower()
     return ".".join(letters.replace("'", "").split())
 
 
 def draw_people(rng: random.Random) -> dict[str, Person]:
-    """All by their subjects; who was drawn has a name of their own."""
+    """Returns all users by subject. Generated users have unique names."""
     people = {person.subject: person for person in CAST}
     for town, office in OFFICES.items():
         names = [f"{given} {family}" for given in office.given.split() for family in office.family.split()]
@@ -74,7 +74,7 @@ def draw_people(rng: random.Random) -> dict[str, Person]:
         departments = rng.choices(list(DEPARTMENTS), [share for share, _ in DEPARTMENTS.values()], k=missing)
         for name, department in zip(rng.sample(names, missing), departments, strict=True):
             title = rng.choice(DEPARTMENTS[department][1].split("|"))
-            # Who works at customers' sites comes in by the routers of the DMZ.
+            # Staff who work at customer sites connect through the DMZ routers.
             zone = "dmz" if title in ("Field technician", "Sales engineer") else "inside"
             people[subject_of(name)] = Person(subject_of(name), name, town, department, title, zone)
     for company, names in OUTSIDE.items():
@@ -84,7 +84,7 @@ def draw_people(rng: random.Random) -> dict[str, Person]:
 
 
 def groups_of(people: dict[str, Person]) -> dict[str, list[str]]:
-    """The directory's groups: a department each, an office each, and one that is on call."""
+    """Returns the directory's groups: one per department, one per office, and "On call"."""
     groups: dict[str, list[str]] = {}
     for person in people.values():
         if person.zone != "outside":

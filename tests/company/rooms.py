@@ -1,4 +1,4 @@
-"""Which rooms there are, who is in them, and what is said there: 200 rooms, and direct talks besides."""
+"""Plans the company's 200 rooms and its DMs, with their members and messages."""
 
 import random
 
@@ -9,21 +9,21 @@ from talk import Talker
 
 ROOMS = 200
 TALKS = 60
-# Everybody inside may be in it, whatever walls stand. It has to be there before the rule book names it.
+# A room for all staff, exempt from information barriers. It must exist before the policy refers to it.
 COMMON = "announcements"
-# Was there before the wall that goes through it.
+# A room that has members from both sides when the information barrier is introduced.
 SPLIT = "launch-review"
-# Where most is said.
+# The room with the most messages.
 BUSY = "platform"
-# Where tests find one of each kind of message: see moments.py.
+# The room with an example of each kind of message: see moments.py.
 MOMENTS = "front-desk"
 NAMESAKES = "firmware-budget"
-# Dave answers there by himself while he is away.
+# The DM in which Dave's out-of-office reply appears.
 ABSENT = "cagla.ozturk and dave"
-# One is closed for good in the end; the other one is left by people who are asked back, or come back.
+# A room that is permanently closed at the end, and a room whose members leave and then are invited back or rejoin.
 CLOSED, LEFT = "old-intranet", "quality-circle"
 
-# Public ones, with how many are in them and how much they say.
+# Large public rooms, each with its numbers of members and messages.
 LARGE = {
     "water-cooler": (150, 90), "product-news": (150, 30), "it-help": (80, 90), "boston": (70, 40), "denver": (45, 40),
     "bangalore": (50, 40), "fairs-and-visits": (35, 30), "books": (18, 20), "chess": (12, 20), "bicycles": (25, 20),
@@ -45,7 +45,9 @@ class Planner:
         return [who for who in self.staff if self.people[who].department == department]
 
     def room(self, name: str, members: list[str], messages: int, speakers: int = 25, public: bool = False) -> Room:
-        """Its owner is the first member; a wall keeps those out who may not meet them."""
+        """Plans a room. The first member is the owner. If members are on both sides of the barrier, one side is left
+        out.
+        """
         members = list(dict.fromkeys(members))
         sides = ("Certification", "Sales")
         if name not in (COMMON, SPLIT):
@@ -60,7 +62,7 @@ class Planner:
         return room
 
     def busy(self, messages: int) -> None:
-        """By 60 people, over sixty days' worth of subjects."""
+        """Plans the busiest room, in which 60 users discuss a new topic on each of 60 days."""
         first = [
             "carol",
             "ann.smith",
@@ -81,7 +83,7 @@ class Planner:
             self.talker.chat(room, speakers, max(0, messages * (day + 1) // days - room.messages))
 
     def guest_rooms(self) -> None:
-        """Support answers customers, who come in by the routers of the DMZ."""
+        """Plans the rooms in which support staff help customers, who connect through the DMZ routers."""
         support = self.of("Support")
         companies = {self.people[who].department for who in self.guests}
         for company in sorted(companies):
@@ -90,7 +92,7 @@ class Planner:
             self.room(f"{company} and us", [owner, "bob", *self.rng.sample(support, 3), *guests], 25)
 
     def small(self) -> None:
-        """Most rooms of a company have a handful of people, and are about one thing."""
+        """Plans the remaining rooms. Like most rooms in a company, they have a few members and one topic."""
         names = [f"{thing.split()[-1]}-{purpose}" for thing in WORDS["thing"] + WORDS["part"] for purpose in PURPOSES]
         names = [*SCRIPTS, *self.rng.sample(sorted(set(names)), ROOMS)]
         for name in names[: ROOMS - len(self.rooms)]:
@@ -102,7 +104,7 @@ class Planner:
             self.room(name, members, self.rng.choice((0, 1, 2, 4, 6, 8, 12, 20)), public=self.rng.random() < 0.2)
 
     def talks(self) -> None:
-        """Direct ones: some of those who can be chosen at the sign-in page, the others of anybody."""
+        """Plans the DMs. About half are started by a demo user, and the rest by any member of staff."""
         self.rooms[ABSENT] = Room(ABSENT, "cagla.ozturk", ("cagla.ozturk", "dave"), direct=True)
         while sum(room.direct for room in self.rooms.values()) < TALKS:
             one = self.rng.choice(DEMO if self.rng.random() < 0.5 else self.staff)
@@ -115,7 +117,9 @@ class Planner:
             self.talker.chat(room, [one, other], self.rng.choice((1, 2, 4, 6, 10, 16)))
 
     def read(self) -> None:
-        """Alice reads nearly all, Bob half, Carol little, Dave nothing, Erin all; of others some who speak."""
+        """Plans read positions. Erin has read everything, Alice nearly all, Bob half, Carol little and Dave nothing. A
+        few other senders get a random position.
+        """
         for room in self.rooms.values():
             said = [number for number, step in enumerate(room.steps) if step.method == "SendMessage"]
             if not said or room.name != BUSY and self.rng.random() < 0.1:
@@ -140,7 +144,7 @@ def draw_rooms(rng: random.Random, people: dict[str, Person], busy_messages: int
     for name in (CLOSED, LEFT):
         planner.room(name, ["bob", "alice", "ann.smith", "cagla.ozturk", "chen.xiaoming"], 12, public=True)
     for name, (size, messages) in LARGE.items():
-        # Dave sells, so that these are on his side of the wall.
+        # Dave is in Sales, so these rooms are on his side of the information barrier.
         near = [who for who in staff if people[who].department != "Certification"]
         members = dict.fromkeys(["dave", *rng.sample(DEMO, 3), *rng.sample(near, size)])
         planner.room(name, list(members)[:size], messages, public=True)

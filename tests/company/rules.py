@@ -1,4 +1,4 @@
-"""The company's rule book, who may talk nevertheless, and the case of its auditor."""
+"""Sets up the company's policy, the approved contacts, and the auditor's case."""
 
 import datetime
 
@@ -7,7 +7,7 @@ from making import Maker
 from people import DOMAIN
 
 CASE = "2026-14"
-# What the rules find. Neither stands in any other text.
+# Texts that trigger the content rules. No other generated message contains them.
 CARD = "4111 1111 1111 1111"
 PROJECT = "project osprey"
 
@@ -33,7 +33,7 @@ groups = ["Support"]
 name = "Certification and sales"
 between = ["certification"]
 and = ["sales"]
-note = "Whoever certifies devices does not talk to those who sell them. Questions: Ruth Abelard."
+note = "Staff who certify devices must not message those who sell them. Questions: Ruth Abelard."
 
 [[contacts]]
 name = "People from outside"
@@ -50,7 +50,7 @@ and = ["outside"]
 name = "Card numbers"
 numbers = ["card"]
 answer = "hold"
-note = "This looks like a payment card. Somebody looks at it first."
+note = "This looks like a payment card. A reviewer looks at it first."
 
 [[content]]
 name = "What is not announced"
@@ -71,7 +71,7 @@ def put_up_book(maker: Maker, common: str) -> None:
 
 
 def allow_contacts(maker: Maker) -> None:
-    """Two that stand, and one that somebody still waits for."""
+    """Approves two contacts, and leaves one contact request pending."""
     ids = maker.staff.ids
     for person, other in (("alice", "sigrid.halvorsdatter"), ("dave", "chidi.umeh")):
         maker.dev.call("ruth.abelard", "AllowContact", person=ids[person], other=ids[other], until=at(90))
@@ -81,7 +81,7 @@ def allow_contacts(maker: Maker) -> None:
 
 
 def open_case(maker: Maker) -> None:
-    """Erin may read what some people could see, by the word of two of whom it is not about."""
+    """Gives Erin an audit scope over several users. The two approvers are not covered by the scope."""
     dev, ids = maker.dev, maker.staff.ids
     dev.call("ruth.abelard", "SaveCase", number=CASE, title="Complaint about an offer")
     extent: Json = {"people": [ids[who] for who in ("alice", "bob", "carol", "dave", "ann.smith", "ann.smith2")]}

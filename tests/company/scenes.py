@@ -1,13 +1,13 @@
-"""What people of an instrument maker say at work: scenes of several turns, each with ways to put it.
+"""Conversation templates for an instrument maker's staff. A scene has several turns, each with alternative wordings.
 
-The first turn begins a subject, the others answer it in this order. A turn that begins with `>` is said by whoever
-began; `{…}` is filled in by talk.py.
+The first turn opens a topic, and the others reply in order. A turn that starts with `>` is sent by the user who
+opened the topic. talk.py fills in the `{…}` placeholders.
 """
 
 SCENES: dict[str, tuple[tuple[str, ...], ...]] = {
     "fault": (
         (
-            "{thing} has been dropping readings in {place} since {time}. Is somebody on it?",
+            "{thing} has been dropping readings in {place} since {time}. Is anyone on it?",
             "Heads up: {place} reports that {thing} restarts every {n} minutes.",
             "We have {n} alarms from {place}, all of them from {thing}.",
             "{thing} is stuck at {pct} % again. {ticket} has the log.",
@@ -28,7 +28,7 @@ SCENES: dict[str, tuple[tuple[str, ...], ...]] = {
             ">Hard to say. It began right after last week's update.",
         ),
         (
-            "Found it: {part} times out after {n} ms, and nobody tries again.",
+            "Found it: {part} times out after {n} ms, and there is no retry.",
             "It is {part}. The limit is {pct} % too low for warm water.",
             "I can reproduce it on the bench with {part} unplugged.",
             "The batch has the wrong resistor next to {part}.",
@@ -49,10 +49,10 @@ SCENES: dict[str, tuple[tuple[str, ...], ...]] = {
     ),
     "review": (
         (
-            "Could somebody look over my change to {part}? It is {n} lines: {link}",
+            "Could someone look over my change to {part}? It is {n} lines: {link}",
             "{ticket} is ready for review. It touches {part} and the tests.",
             "Who knows {part} well enough to review {link} before {day}?",
-            "I have rewritten how {thing} talks to {part}. Eyes welcome: {link}",
+            "I have rewritten how {thing} connects to {part}. Eyes welcome: {link}",
         ),
         (
             "I'll take it after lunch.",
@@ -198,7 +198,7 @@ SCENES: dict[str, tuple[tuple[str, ...], ...]] = {
             "I would, but {thing} needs me.",
             "Only if {name} comes as well.",
         ),
-        (">See you downstairs.", ">Then we are {n}. I'll book a table.", ">Deal.", ">Too late, it is all gone."),
+        (">See you downstairs.", ">Then we are {n}. I'll reserve a table.", ">Deal.", ">Too late, it is all gone."),
     ),
     "numbers": (
         (
@@ -227,7 +227,7 @@ SCENES: dict[str, tuple[tuple[str, ...], ...]] = {
     ),
 }  # fmt: skip
 
-# What the scenes speak of.
+# The values for the placeholders in the scenes.
 WORDS: dict[str, tuple[str, ...]] = {
     "thing": (
         "the flow meter", "the new pump controller", "the level gauge", "the pressure logger", "the gateway",
@@ -236,7 +236,7 @@ WORDS: dict[str, tuple[str, ...]] = {
         "the service dashboard", "the demo rig",
     ),
     "part": (
-        "the radio module", "the power supply", "the seal kit", "the calibration table", "the temperature probe",
+        "the radio module", "the power supply", "the gasket kit", "the calibration table", "the temperature probe",
         "the boot loader", "the message queue", "the housing", "the import job", "the antenna",
         "the mounting bracket", "the login page", "the battery pack", "the error handling", "the data model",
         "the relay board", "the time server", "the price list",
@@ -258,10 +258,10 @@ WORDS: dict[str, tuple[str, ...]] = {
     ),
 }  # fmt: skip
 
-# Said after what somebody has said, now and then.
+# Remarks that are occasionally appended to a message.
 TAILS = (
     "I'll update {ticket}.", "More on {day}.", "Any objections?", "Sorry for the noise.",
-    "{name} knows more about it.", "No rush.", "Just so that everybody knows.", "We should talk about it on {day}.",
+    "{name} knows more about it.", "No rush.", "Just so that everybody knows.", "We should discuss it on {day}.",
     "🙂", "🎉", "I have written it down.", "Fingers crossed!", "That took me {n} minutes, by the way.",
     "It is in {ticket}.", "Let me know.", "(I am in {place} today.)",
 )  # fmt: skip

@@ -1,17 +1,17 @@
-"""What is to happen in a room, step by step, before anybody does it: the same seed draws the same steps."""
+"""The planned steps of a room, generated before any call is made. The same seed gives the same steps."""
 
 import dataclasses
 from typing import Any
 
-# Under which name a step speaks of an earlier one.
+# The request field in which a method refers to an earlier entry, if it is not `targetSeq`.
 TARGET = {"SendMessage": "threadSeq", "MarkRead": "seq"}
 
 
 @dataclasses.dataclass
 class Step:
-    """A call by somebody. People, groups and files stand in it by their names.
+    """A planned call. It refers to users, groups and files by name.
 
-    `of` is the number of the step that it speaks of.
+    `target` is the index of the earlier step that the call refers to.
     """
 
     by: str
@@ -22,7 +22,7 @@ class Step:
 
 @dataclasses.dataclass
 class Room:
-    """`name` is the company's only one: that of a direct talk is made of the two who talk."""
+    """A planned room. `name` is unique in the company; a DM is named after its two members."""
 
     name: str
     owner: str
@@ -33,7 +33,7 @@ class Room:
     steps: list[Step] = dataclasses.field(default_factory=list)
 
     def add(self, by: str, method: str, of: int | None = None, **body: Any) -> int:
-        """Returns the step's number."""
+        """Appends a step and returns its index."""
         self.steps.append(Step(by, method, body, of))
         return len(self.steps) - 1
 

@@ -1,4 +1,4 @@
-"""Brings the people of a company in, by its directory, and gives them their roles and zones."""
+"""Provisions the company's users through SCIM, and assigns their roles and zones."""
 
 import concurrent.futures
 
@@ -10,7 +10,7 @@ ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 
 
 def account(person: Person) -> Json:
-    """As a directory tells of somebody."""
+    """Returns the SCIM resource for a user."""
     given, _, family = person.name.rpartition(" ")
     user: Json = {
         "schemas": ["urn:ietf:params:scim:schemas:core:2.0:User", ENTERPRISE],
@@ -33,7 +33,7 @@ def account(person: Person) -> Json:
 
 
 class Staff:
-    """Ids of people by their subjects, and of groups by their names."""
+    """Provisions users and groups, and tracks user ids by subject and group ids by name."""
 
     def __init__(self, dev: Dev, people: dict[str, Person], pool: concurrent.futures.Executor) -> None:
         self.dev, self.people, self.pool = dev, people, pool
@@ -65,7 +65,9 @@ class Staff:
         self.groups = dict(zip(groups, self.pool.map(group, groups), strict=True))
 
     def take_roles(self) -> None:
-        """The issuer says of both that they are operators until two people have said so."""
+        """Appoints the operators and the records officer. Alice and Omar are operators by their tokens until each has
+        been appointed with the other's approval.
+        """
         alice, omar = self.ids["alice"], self.ids["omar.farouk"]
         issued = self.dev.command(
             "token", "issue", "--subject", "omar.farouk", "--role", "operator", "--data", self.dev.data
@@ -80,7 +82,7 @@ class Staff:
         self.dev.call(other, "ConfirmAct", id=asked["act"]["id"])
 
     def part_zones(self) -> None:
-        """There are none before there is a rule book."""
+        """Assigns the users' zones. Zones exist only once a policy is active."""
 
         def zone(person: Person) -> None:
             if person.zone != "inside":
@@ -95,7 +97,7 @@ class Staff:
         self.dev.scim("PATCH", f"Users/{self.ids[who]}", {"Operations": operations})
 
     def move_on(self) -> None:
-        """Some leave, of whom two come back, and somebody is called otherwise from now on."""
+        """Deactivates some users, reactivates two of them, and renames one user."""
         for person in self.people.values():
             if {"left", "came back"} & set(person.roles):
                 self.change(person.subject, active=False)

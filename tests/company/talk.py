@@ -1,4 +1,4 @@
-"""Has people talk: plausible office talk, drawn from scenes.py and tongues.py."""
+"""Generates plausible office conversations from scenes.py and tongues.py."""
 
 import itertools
 import random
@@ -10,7 +10,7 @@ from tongues import RICH, TALKS
 
 
 class Talker:
-    """Draws all texts of a company, so that tickets and links go on from room to room."""
+    """Generates all of the company's messages, so that ticket numbers and links continue from room to room."""
 
     def __init__(self, rng: random.Random, people: dict[str, Person]) -> None:
         self.rng, self.people = rng, people
@@ -32,7 +32,7 @@ class Talker:
         }
 
     def chat(self, room: Room, speakers: list[str], messages: int) -> None:
-        """That many messages, and what people do with them."""
+        """Plans this many messages in a room, with occasional reactions, edits, deletions and pins."""
         wanted = room.messages + messages
         while room.messages < wanted:
             if self.rng.random() < 0.03:
@@ -61,7 +61,7 @@ class Talker:
             text = text.removeprefix(">")
             if rng.random() < 0.25:
                 text += f" {rng.choice(TAILS)}"
-            # A scene keeps its subject, but not its numbers.
+            # A scene keeps its topic, but each turn gets new numbers.
             text = text.format_map(words | {"n": str(rng.randint(2, 60)), "pct": f"{rng.uniform(0.2, 30):.1f}"})
             text = text[0].upper() + text[1:]
             mentions = []
@@ -73,7 +73,7 @@ class Talker:
             self._after(room, cast, by, said, text, in_thread)
 
     def _after(self, room: Room, cast: list[str], by: str, said: int, text: str, in_thread: bool) -> None:
-        """What becomes of a message now and then."""
+        """Occasionally reacts to, edits, deletes or pins a message."""
         rng = self.rng
         drawn = rng.random()
         if drawn < 0.055:
