@@ -38,7 +38,7 @@ pub trait SearchHandler: Send + Sync + 'static {
         &self,
         person: PersonId,
         search: wire::Search,
-        looking: Option<wire::Looking>,
+        audit_access: Option<wire::Looking>,
     ) -> impl Future<Output = Result<wire::Found, Status>> + Send;
 }
 

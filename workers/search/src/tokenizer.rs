@@ -43,7 +43,7 @@ pub(crate) struct WordIter<'a> {
     held: Option<PendingLetter>,
 }
 
-/// A letter of a script without spaces, which is held until the next letter is known.
+/// One letter of a script without spaces, which is held until the next one is known.
 struct PendingLetter {
     letter: String,
     bytes: Range<usize>,
@@ -169,7 +169,7 @@ fn is_left_out(c: char) -> bool {
         | '\u{fe00}'..='\u{fe0f}' | '\u{1f3fb}'..='\u{1f3ff}')
 }
 
-/// Appends a letter in its normalised form.
+/// Appends the normalised form of `letter` to `word`.
 fn fold(letter: &str, word: &mut String) {
     if let [byte] = letter.as_bytes() {
         word.push(byte.to_ascii_lowercase().into());
