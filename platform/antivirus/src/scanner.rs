@@ -94,7 +94,7 @@ pub struct Scanner {
 
 impl Scanner {
     /// Creates a client without connecting. Files larger than `max_file_bytes` are reported as unscannable. Run the
-    /// [self-test](Self::prove) before scanning any file.
+    /// [self-test](Self::self_test) before scanning any file.
     pub fn new(address: Address, largest: u64) -> Self {
         Self {
             address,

@@ -10,7 +10,7 @@ const BUFFERS: u64 = 256 << 10;
 /// An incremental decoder for one format.
 pub(super) trait Unpacker: Send {
     /// Consumes some of the input, and writes to `output`. Returns `None` if the data cannot be decoded.
-    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step>;
+    fn step(&mut self, input: Input<'_>, output: &mut [u8]) -> Option<Step>;
 
     /// Returns whether stopping at this point leaves no data uninspected.
     fn may_end(&self) -> bool {

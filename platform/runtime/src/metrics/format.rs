@@ -53,16 +53,16 @@ fn older(open: &str) -> String {
     let kinds: BTreeMap<&str, &str> = kinds.collect();
     let mut text = String::with_capacity(open.len());
     for line in open.lines().filter(|line| !line.starts_with("# UNIT ") && *line != "# EOF") {
-        let told = line.strip_prefix("# ").and_then(|told| {
-            let (what, told) = told.split_once(' ')?;
-            let (name, rest) = told.split_once(' ')?;
+        let rewritten = line.strip_prefix("# ").and_then(|comment| {
+            let (what, comment) = comment.split_once(' ')?;
+            let (name, rest) = comment.split_once(' ')?;
             match *kinds.get(name)? {
                 "counter" => Some(format!("# {what} {name}_total {rest}")),
                 "info" => Some(format!("# {what} {name}_info {}", if what == "TYPE" { "gauge" } else { rest })),
                 _ => None,
             }
         });
-        text.push_str(told.as_deref().unwrap_or(line));
+        text.push_str(rewritten.as_deref().unwrap_or(line));
         text.push('\n');
     }
     text
