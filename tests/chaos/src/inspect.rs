@@ -1,4 +1,4 @@
-//! What the data of a node holds, once the product's own code has opened it: all of it is read.
+//! Opens a node's data with the product's storage code, reads all of it, and summarises each shard.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher};
@@ -10,41 +10,41 @@ use anyhow::{Context, Result, bail, ensure};
 use hansard_domain::{Rows, Table};
 use hansard_storage::{FreshIdentity, Options, RocksOptions, ShardStore, Store};
 
-/// Exit codes, beside those of Rust and the shell.
+/// The exit code for data that cannot be opened. It differs from those that Rust and the shell use.
 const REFUSED: u8 = 40;
-/// How long opening and reading may take.
+/// The time allowed for opening and reading the data.
 const PATIENCE: Duration = Duration::from_secs(120);
-/// Bytes of entries that are read at a time.
+/// The number of bytes of log entries read at a time.
 const PIECE: usize = 4 << 20;
 
-/// What a shard holds, as text.
+/// A comparable summary of a shard's content.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Shard {
-    /// Vote, ends and all entries of the log.
+    /// The vote, the bounds and a hash of all log entries.
     pub(crate) log: String,
-    /// The index of the log's last entry; 0 for none.
+    /// The index of the log's last entry, or 0 if there is none.
     pub(crate) last: u64,
-    /// The index of the entry that was applied last; 0 for none.
+    /// The index of the last applied entry, or 0 if there is none.
     pub(crate) applied: u64,
-    /// All rows, and the applied mark.
+    /// A hash of all rows and the applied mark.
     pub(crate) rows: String,
 }
 
-/// What came of opening and reading it all.
+/// The result of opening and reading a node's data.
 #[derive(Debug)]
 pub(crate) enum Found {
-    /// Shards by their ids.
+    /// Everything was read. Holds the shards by id.
     Whole(BTreeMap<String, Shard>),
-    /// It was not opened.
+    /// Opening failed with this error.
     Refused(String),
-    /// It was opened, and the process ended when it read something.
+    /// Opening succeeded, but the process exited with this error during a read.
     Ended(String),
 }
 
-/// Opens and prints; the process may end half-way, as the node would.
+/// Opens the data and prints a line per shard. The process may exit halfway, as the node would.
 pub(crate) fn inspect(data: &Path) -> Result<ExitCode> {
     let fresh = FreshIdentity { store: [0; 16], node: 1 };
-    // What is only there for a full disk would be made anew each time.
+    // Without a ballast file, which would otherwise be created on every run.
     let options = Options { ballast_bytes: 0, ..Options::new(data, fresh) };
     let store = match Store::open_real(options, RocksOptions::default()) {
         Ok(store) => store,
@@ -60,7 +60,7 @@ pub(crate) fn inspect(data: &Path) -> Result<ExitCode> {
         println!("{id} {last} {applied} {} {:016x}", log(&shard)?, rows(&shard)?);
     }
     println!("whole");
-    // Closing it would make the next segment ready first.
+    // Closing the store would first wait for the next segment to be prepared.
     std::mem::forget(store);
     Ok(ExitCode::SUCCESS)
 }
@@ -100,10 +100,10 @@ fn rows(shard: &ShardStore) -> Result<u64> {
     Ok(hash.finish())
 }
 
-/// Does it in a process of its own.
+/// Runs [`inspect`] in a separate process.
 ///
 /// # Errors
-/// It hangs, or ends in a way that no node may.
+/// Fails if the process hangs, or exits in a way that a node must not.
 pub(crate) fn look(data: &Path) -> Result<Found> {
     let output = run(Command::new(std::env::current_exe()?).arg("inspect").arg("--data").arg(data))?;
     let said = String::from_utf8_lossy(&output.stderr).trim().to_owned();
@@ -111,7 +111,7 @@ pub(crate) fn look(data: &Path) -> Result<Found> {
         Some(0) => parse(&String::from_utf8_lossy(&output.stdout)).map(Found::Whole),
         Some(code) if code == i32::from(REFUSED) => Ok(Found::Refused(said)),
         _ if said.contains("storage failed, exiting") => Ok(Found::Ended(said)),
-        // What the reader itself was told.
+        // A read returned an error to `inspect` itself.
         Some(1) if said.contains("Error:") => Ok(Found::Ended(said)),
         _ => bail!("it ended with {}: {said}", output.status),
     }
@@ -132,8 +132,8 @@ fn run(command: &mut Command) -> Result<Output> {
 }
 
 fn parse(text: &str) -> Result<BTreeMap<String, Shard>> {
-    let (lines, end) = text.trim_end().rsplit_once('\n').context("it said nothing")?;
-    ensure!(end == "whole", "it broke off after {end:?}");
+    let (lines, end) = text.trim_end().rsplit_once('\n').context("the output is empty")?;
+    ensure!(end == "whole", "the output is truncated after {end:?}");
     let shard = |line: &str| {
         let [id, last, applied, log, rows] = line.split(' ').collect::<Vec<_>>()[..] else {
             bail!("unreadable: {line:?}")
@@ -150,7 +150,7 @@ mod tests {
     use hansard_domain::ShardId;
 
     #[test]
-    fn what_is_printed_can_be_read_and_what_breaks_off_cannot() {
+    fn complete_output_parses_and_truncated_output_fails() {
         let id = ShardId::META;
         let text = format!("{id} 9 7 None;None;Some((1,2));00ff 0abc\n");
         let shards = parse(&format!("{text}whole\n")).unwrap();

@@ -1,4 +1,4 @@
-//! What happened when, for people; and what must not have happened.
+//! The human-readable log of a run, and its list of failures.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
@@ -13,7 +13,7 @@ impl RunClock {
     }
 }
 
-/// Prints lines with the time since the start, and keeps those that fail the run.
+/// Prints timestamped lines, and collects those that fail the run.
 #[derive(Debug)]
 pub(crate) struct Journal {
     start: Instant,
@@ -30,23 +30,23 @@ impl Journal {
         RunClock(self.start)
     }
 
-    /// What it says now.
+    /// Returns the current time on that clock.
     pub(crate) fn now(&self) -> u64 {
         self.clock().now()
     }
 
-    /// Says what happened.
+    /// Prints an event.
     pub(crate) fn say(&self, what: impl AsRef<str>) {
         println!("{:8.2} {}", self.start.elapsed().as_secs_f64(), what.as_ref());
     }
 
-    /// Says what happened and must not: the run fails.
+    /// Prints a failure, and makes the run fail.
     pub(crate) fn fail(&self, what: impl AsRef<str>) {
         self.say(format!("FAILURE: {}", what.as_ref()));
         self.failures.lock().unwrap_or_else(PoisonError::into_inner).push(what.as_ref().to_owned());
     }
 
-    /// All that must not have happened.
+    /// Returns all failures so far.
     pub(crate) fn failures(&self) -> Vec<String> {
         self.failures.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

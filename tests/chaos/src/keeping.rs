@@ -1,6 +1,7 @@
-//! What has to be kept, under faults. Contents are due after two hours, which nodes with wrong clocks take for over; what is said in two rooms is
-//! due after seconds, and a hold keeps one of them. So nothing may be erased but in the [other](crate::expiring), and the checker misses each
-//! text that is gone. Backups go on all the while, and the last one must hold the whole record.
+//! The retention and backup workload. Messages are kept for two hours, so a node with a wrong clock could consider them
+//! expired. Two rooms have a retention of seconds, and a legal hold protects one of them. So only the [other
+//! room](crate::expiring) may be erased, and the checker reports any other missing text. Backups run throughout, and
+//! the last one must contain the complete audit log.
 
 use std::process::Command;
 use std::time::Duration;
@@ -15,31 +16,31 @@ use crate::load::connect;
 use crate::rig::Rig;
 use crate::slot::{PORTS, listens};
 
-/// Less than clocks that go wrong for minutes are ahead, and more than a run takes.
+/// The default retention. It is longer than a run, but no longer than the offset of a `clock_ahead` fault.
 const KEPT: Duration = Duration::from_secs(2 * 3_600);
-/// See the module.
+/// The retention of the held room and the expiring room.
 const SOON: Duration = Duration::from_secs(2);
 const CASE: &str = "chaos";
-/// The last number of the address from which backups are taken.
+/// The last octet of the backup worker's address.
 const ADDRESS: usize = 60;
-/// How long a last backup and its trial may take.
+/// The time allowed for taking the last backup, and for verifying it.
 const LAST: Duration = Duration::from_secs(120);
 
-/// The schedule of backups.
+/// The running backup worker.
 pub(crate) struct Keeping {
     schedule: Process,
     nodes: String,
 }
 
 impl Keeping {
-    /// Says what is kept, also in a room whose texts a hold keeps and in one where they go, and begins to take backups.
+    /// Sets the retention rules and the legal hold, and starts the backup worker.
     pub(crate) fn start(rig: &Rig, held: &str, expiring: &str) -> Result<Self> {
-        rig.block_on(say(rig, held, expiring)).context("saying what is kept")?;
+        rig.block_on(say(rig, held, expiring)).context("setting the retention rules")?;
         let ports = || PORTS.into_iter();
         let nodes = rig.slots.iter().flat_map(|slot| ports().map(|port| listens(&slot.address, port)));
         let nodes = nodes.collect::<Vec<_>>().join(",");
         network::attach("backups", 0, &network::address(ADDRESS))?;
-        // Longer than any fault keeps all nodes away.
+        // The worker tolerates unreachable nodes for longer than any fault lasts.
         let often = ["--every", "10s", "--full-every", "1m", "--keep", "3m", "--patience-seconds", "600"];
         let mut command = vec![rig.hansard.clone(), "worker".into(), "backup".into(), "--store".into()];
         command.extend([rig.paths.backups.display().to_string(), "--nodes".into(), nodes.clone()]);
@@ -56,7 +57,7 @@ impl Keeping {
         Ok(Self { schedule, nodes })
     }
 
-    /// Once all is healed: a last backup, which is tried.
+    /// Takes and verifies a last backup, after all faults are repaired.
     pub(crate) fn finish(self, rig: &Rig) -> Result<()> {
         if let Some(status) = self.schedule.ended() {
             rig.journal.fail(format!("backups ended with {status}: {}", self.schedule.last_words()));
@@ -67,7 +68,7 @@ impl Keeping {
         }
         backup(rig, "create", &["--nodes", &self.nodes])?;
         backup(rig, "verify", &["--scratch", &rig.paths.root.display().to_string()])?;
-        rig.journal.say("the last backup was restored, and holds the whole record");
+        rig.journal.say("the last backup was restored, and contains the complete audit log");
         std::fs::remove_dir_all(&rig.paths.backups).context("removing backups")
     }
 }
@@ -93,7 +94,7 @@ async fn say(rig: &Rig, held: &str, expiring: &str) -> Result<()> {
     {
         let retention = Some(Retention { of: Some(of), keep: Some(keep.try_into()?) });
         let asked = officer.set_retention(SetRetentionRequest { retention, ..Default::default() }).await?;
-        let act = asked.act.context("less time than for ever waits for a second person")?;
+        let act = asked.act.context("a shorter retention needs approval")?;
         other.confirm_act(&act.id).await?;
     }
     let rules = officer.retention(&Default::default()).await?.retention;

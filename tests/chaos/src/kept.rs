@@ -1,4 +1,4 @@
-//! Histories of earlier runs. Some are kept, so that a new check can be run on old ones.
+//! Archives the histories of a few earlier runs, so that a new check can be tried on them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -6,22 +6,22 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context, Result};
 
-/// How many runs that passed are kept, and how many that did not.
+/// The number of passed runs that are kept, and likewise of failed runs.
 const RUNS: usize = 3;
-/// What they take together, in bytes, at most; one that takes more is kept alone.
+/// The maximum total size of the archive. A single larger run is kept by itself.
 const BYTES: u64 = 8 << 30;
-/// Lies beside the histories of a run that passed.
+/// The name of the marker file among the histories of a passed run.
 const PASSED: &str = "passed";
 
 /// The histories of an earlier run.
 struct Earlier {
-    /// Ends with the time when it was put aside: later ones are greater.
+    /// The last component is the time of archiving, so newer runs sort later.
     path: PathBuf,
     passed: bool,
     bytes: u64,
 }
 
-/// Puts the histories of the run before, if there are any, aside below `earlier`, and removes those that are not kept any longer.
+/// Moves the previous run's histories, if any, into `earlier`, and prunes the archive.
 pub(crate) fn put_aside(histories: &Path, earlier: &Path) -> Result<()> {
     if !histories.exists() {
         return Ok(());
@@ -32,19 +32,19 @@ pub(crate) fn put_aside(histories: &Path, earlier: &Path) -> Result<()> {
     prune(earlier, BYTES)
 }
 
-/// The run with these histories has passed: those of runs that did not are kept rather.
+/// Marks a run as passed. Failed runs take priority when the archive is pruned.
 pub(crate) fn pass(histories: &Path) -> Result<()> {
     fs::write(histories.join(PASSED), "").context("noting that the run passed")
 }
 
-/// Keeps the newest, runs that did not pass before those that did.
+/// Keeps the newest runs within the limits, and prefers failed runs.
 fn prune(earlier: &Path, bytes: u64) -> Result<()> {
     let mut runs = fs::read_dir(earlier)?.map(|run| look(run?.path())).collect::<Result<Vec<Earlier>>>()?;
     runs.sort_by(|a, b| (a.passed, &b.path).cmp(&(b.passed, &a.path)));
     let (mut kept, mut taken) = ([0; 2], 0);
     for run in runs {
         let kept = &mut kept[usize::from(run.passed)];
-        // One that ended before it had any histories takes nobody's place.
+        // A run that ended before it wrote any history does not use up a place.
         if run.bytes > 0 && *kept < RUNS && (taken == 0 || taken + run.bytes <= bytes) {
             *kept += 1;
             taken += run.bytes;
@@ -65,7 +65,7 @@ fn look(path: PathBuf) -> Result<Earlier> {
 mod tests {
     use super::*;
 
-    /// What is kept, by number, of runs that passed or not and have so many bytes each, the oldest first.
+    /// Prunes runs given as `(passed, bytes)`, oldest first, and returns the indexes of those that remain.
     fn kept(runs: &[(bool, usize)], bytes: u64) -> Vec<usize> {
         let earlier = tempfile::tempdir().unwrap();
         for (number, (passed, bytes)) in runs.iter().enumerate() {
@@ -81,22 +81,22 @@ mod tests {
     }
 
     #[test]
-    fn a_run_that_failed_is_kept_until_three_others_have() {
+    fn failed_run_is_kept_until_three_newer_failures() {
         let (passed, failed) = ((true, 10), (false, 10));
         assert_eq!(kept(&[failed, passed, passed, passed, passed, passed], 1_000), [0, 3, 4, 5]);
         assert_eq!(kept(&[failed, failed, passed, failed, failed], 1_000), [1, 2, 3, 4]);
-        // Nor does one displace it that ended before anybody had said anything.
+        // Runs without histories do not displace it either.
         assert_eq!(kept(&[failed, (false, 0), (false, 0), (false, 0)], 1_000), [0]);
     }
 
     #[test]
-    fn what_is_kept_is_bounded_and_the_last_failure_stays() {
+    fn size_limit_always_keeps_the_latest_failure() {
         assert_eq!(kept(&[(false, 40), (false, 40), (false, 40), (true, 10)], 100), [1, 2, 3]);
         assert_eq!(kept(&[(false, 500), (true, 10), (true, 10)], 100), [0]);
     }
 
     #[test]
-    fn histories_are_put_aside_and_leave_their_place() {
+    fn archiving_moves_the_histories_directory() {
         let root = tempfile::tempdir().unwrap();
         let (histories, earlier) = (root.path().join("histories"), root.path().join("earlier"));
         put_aside(&histories, &earlier).unwrap();

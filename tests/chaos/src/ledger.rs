@@ -1,19 +1,19 @@
-//! Some of what was acked so far, to look for in a cluster that was made from a backup or from disks. A record has no
-//! holes, so the oldest and the newest of each room stand for all between.
+//! A sample of the acked messages, used to verify a cluster that was built from a backup or from disks. The audit log
+//! has no holes, so the oldest and newest message of a room imply all messages between them.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::files::File;
 
-/// A message that was acked.
+/// An acked message.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Said {
     pub(crate) seq: u64,
     pub(crate) text: String,
 }
 
-/// The oldest and the newest of something.
+/// The oldest and the newest item of a sequence.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Ends<T> {
     pub(crate) oldest: T,
@@ -26,7 +26,7 @@ impl<T: Clone> Ends<T> {
     }
 }
 
-/// What was acked until some moment.
+/// A snapshot of the ledger.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Acked {
     pub(crate) rooms: BTreeMap<String, Ends<Said>>,
@@ -34,14 +34,14 @@ pub(crate) struct Acked {
 }
 
 impl Acked {
-    /// Without the newest, which may be missing.
+    /// Keeps only each room's oldest message, for when newer data may be missing.
     pub(crate) fn oldest(mut self) -> Self {
         self.rooms.values_mut().for_each(|ends| *ends = Ends::of(&ends.oldest));
         Self { files: None, ..self }
     }
 }
 
-/// See the module.
+/// The sample, shared by all senders.
 #[derive(Debug, Default)]
 pub(crate) struct Ledger(Mutex<Acked>);
 
@@ -50,7 +50,7 @@ impl Ledger {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A message was acked.
+    /// Records an acked message.
     pub(crate) fn said(&self, room: &str, said: Said) {
         let mut acked = self.lock();
         let ends = acked.rooms.entry(room.to_owned()).or_insert_with(|| Ends::of(&said));
@@ -59,12 +59,12 @@ impl Ledger {
         }
     }
 
-    /// One with a file was.
+    /// Records an acked message with a file.
     pub(crate) fn sent(&self, file: &File) {
         self.lock().files.get_or_insert_with(|| Ends::of(file)).newest = file.clone();
     }
 
-    /// What was acked until now.
+    /// Returns a snapshot.
     pub(crate) fn now(&self) -> Acked {
         self.lock().clone()
     }

@@ -1,5 +1,6 @@
-//! `hansard-chaos run`: real `hansard` processes in network namespaces, each node's data on a filesystem of its own, under
-//! faults that overlap; every client's history goes to `hansard-checker`. See docs/contribute/testing.md.
+//! `hansard-chaos run` injects overlapping faults into real `hansard` processes. Each process has its own network
+//! namespace, and each node its own filesystem. `hansard-checker` verifies the clients' histories. See
+//! docs/contribute/chaos.md.
 
 mod args;
 mod beside;

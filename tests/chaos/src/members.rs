@@ -1,4 +1,4 @@
-//! Nodes that come and go, as an operator does it.
+//! Adds and removes nodes, as an operator would.
 
 use std::time::Duration;
 
@@ -9,29 +9,29 @@ use crate::progress::voters;
 use crate::rig::Rig;
 use crate::slot::Slot;
 
-/// How long a new node may take to be known.
+/// The time allowed for a new node to appear in the cluster status.
 const KNOWN: Duration = Duration::from_secs(120);
-/// How long faults that strike all nodes may have hands on a place that is free.
+/// How long to wait for a free slot that is claimed by a fault on all nodes.
 const FREE: Duration = Duration::from_secs(60);
-/// How long replicas may take to move, faults included: with 1.5 million messages in one shard, whose leaders were struck every few
-/// seconds, it took 500 s.
+/// The time allowed for replicas to move, including delays from faults. A shard with 1.5 million messages, whose
+/// leaders failed every few seconds, took 500 s.
 const MOVED: Duration = Duration::from_secs(900);
 
-/// Ids of the nodes at a place that are not gone.
+/// Returns the ids of the nodes in a slot that are not decommissioned.
 pub(crate) fn ids(rig: &Rig, slot: &Slot) -> Result<Vec<u64>> {
     Ok(rig.operator.nodes(&slot.address)?.into_iter().map(|node| node.id).collect())
 }
 
-/// Starts a node at a place that is free, and lets it take its share; its id. Nobody else has hands on the place meanwhile: if all
-/// addresses changed just then, it would look for the others where they were.
+/// Starts a node in a free slot, joins it to the cluster and returns its id. The slot is claimed meanwhile, because a
+/// concurrent address change would leave the node with outdated seeds.
 pub(crate) fn start_at(rig: &Rig, slot: &Slot) -> Result<u64> {
     let hands = rig.claims.take_first(slot.number, FREE);
-    let _hands = hands.with_context(|| format!("the free place {} is in other hands", slot.name))?;
+    let _hands = hands.with_context(|| format!("the free slot {} is claimed elsewhere", slot.name))?;
     slot.process.start()?;
     admit(rig, slot, &[])
 }
 
-/// Lets the node that was started with empty data take its share; its id. `old`: those at the place that are not new.
+/// Joins the node that was started with empty data, and returns its id. `old` lists the slot's previous nodes.
 pub(crate) fn admit(rig: &Rig, slot: &Slot, old: &[u64]) -> Result<u64> {
     let mut fresh = None;
     rig.wait(KNOWN, || {
@@ -45,7 +45,7 @@ pub(crate) fn admit(rig: &Rig, slot: &Slot, old: &[u64]) -> Result<u64> {
     Ok(fresh)
 }
 
-/// Waits until nodes are gone for good.
+/// Waits until the nodes are decommissioned.
 pub(crate) fn await_gone(rig: &Rig, ids: &[u64]) -> Result<()> {
     let gone = i32::from(NodeState::Decommissioned);
     let is_so = rig.wait(MOVED, || {
@@ -56,7 +56,7 @@ pub(crate) fn await_gone(rig: &Rig, ids: &[u64]) -> Result<()> {
     Ok(())
 }
 
-/// Whether no replica is missing: every node that has any is reachable and stays, and every shard has all its voters.
+/// Whether no replica is missing: every node with replicas is active and reachable, and every shard has all its voters.
 pub(crate) fn are_whole(rig: &Rig) -> Result<bool> {
     let status = rig.operator.status()?;
     let [standby, active, gone] = [NodeState::Standby, NodeState::Active, NodeState::Decommissioned].map(i32::from);
@@ -67,7 +67,7 @@ pub(crate) fn are_whole(rig: &Rig) -> Result<bool> {
     Ok(stays && status.shards.iter().all(|shard| shard.voters.len() == voters(&shard.name)))
 }
 
-/// Moves a replica, and waits until it has: an attempt that a fault ended goes on with the next.
+/// Moves a replica and waits for the move to complete. An attempt that a fault interrupts is retried.
 pub(crate) fn move_replica(rig: &Rig, shard: &str, from: u64, to: u64) -> Result<()> {
     let mut why = None;
     let moved = rig.wait(MOVED, || {
@@ -80,7 +80,7 @@ pub(crate) fn move_replica(rig: &Rig, shard: &str, from: u64, to: u64) -> Result
     Ok(())
 }
 
-/// Waits until a node has its share.
+/// Waits until a node has at least one voter.
 pub(crate) fn await_share(rig: &Rig, id: u64) -> Result<()> {
     let is_so = rig.wait(MOVED, || {
         let status = rig.operator.status();
@@ -90,8 +90,8 @@ pub(crate) fn await_share(rig: &Rig, id: u64) -> Result<()> {
     Ok(())
 }
 
-/// What an operator does with a node whose data is gone or not to be trusted: an empty directory, a new id, and the old one
-/// decommissioned. Returns once the new node is to have its share; [`await_gone`] waits for the old ones, which it returns.
+/// Replaces a node whose data is lost or untrusted: wipes it, joins it under a new id, and starts decommissioning the
+/// old ids. Returns the old ids, which [`await_gone`] can wait for.
 pub(crate) fn replace(rig: &Rig, slot: &Slot) -> Result<Vec<u64>> {
     let old = ids(rig, slot)?;
     slot.wipe()?;
@@ -100,7 +100,7 @@ pub(crate) fn replace(rig: &Rig, slot: &Slot) -> Result<Vec<u64>> {
     Ok(old)
 }
 
-/// Lets the new node at a place take the place of the old ones; its id.
+/// Joins the new node in a slot, starts decommissioning the old ones, and returns the new id.
 pub(crate) fn succeed(rig: &Rig, slot: &Slot, old: &[u64]) -> Result<u64> {
     let fresh = admit(rig, slot, old)?;
     rig.journal.say(format!("{}: node {fresh} takes the place of {old:?}", slot.name));

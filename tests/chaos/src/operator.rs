@@ -1,4 +1,4 @@
-//! What an operator does: looks at the status, and lets nodes join and leave.
+//! Operator commands: reading the cluster status, and joining and decommissioning nodes.
 
 use std::time::{Duration, Instant};
 
@@ -9,15 +9,15 @@ use tokio::runtime::Runtime;
 
 use crate::signals::Signals;
 
-/// How long a command may take to be taken, faults included.
+/// The time allowed for a command to be accepted, including delays from faults.
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// The host of an address, `host:port`.
+/// Returns the host part of `host:port`.
 pub(crate) fn host_of(address: &str) -> &str {
     address.rsplit_once(':').map_or(address, |(host, _)| host)
 }
 
-/// An operator's session, made anew when it is lost.
+/// Runs operator commands, and reconnects as needed.
 pub(crate) struct Operator {
     pub(crate) runtime: Runtime,
     config: Config,
@@ -31,7 +31,7 @@ impl Operator {
         Ok(Self { runtime, config, signals })
     }
 
-    /// The cluster, once the leader of meta confirms it.
+    /// Returns the cluster status, once the leader of `meta` confirms it.
     pub(crate) fn status(&self) -> Result<GetClusterStatusResponse> {
         let until = Instant::now() + PATIENCE;
         loop {
@@ -44,14 +44,15 @@ impl Operator {
         }
     }
 
-    /// Nodes at a host that are not gone. One that was wiped has another name than its former self.
+    /// Returns the nodes at a host that are not decommissioned. It matches by host, because a wiped node gets a new
+    /// name.
     pub(crate) fn nodes(&self, host: &str) -> Result<Vec<Node>> {
         let gone = i32::from(NodeState::Decommissioned);
         let nodes = self.status()?.nodes.into_iter();
         Ok(nodes.filter(|node| host_of(&node.address) == host && node.state != gone).collect())
     }
 
-    /// Gives a node its share.
+    /// Joins a node, so that it receives replicas.
     pub(crate) fn join(&self, node: u64) -> Result<()> {
         let said = self.command("letting a node join", async |client| client.join_node(node).await).map(drop);
         self.unless(said, node, &[NodeState::Active])
@@ -69,14 +70,15 @@ impl Operator {
         self.command("moving a replica", async |client| client.move_replica(shard, from, to).await).map(drop)
     }
 
-    /// A command that was carried out although nobody heard so is refused when it is given again.
+    /// Ignores an error if the node is already in one of `states`. A retry is refused if the first attempt succeeded
+    /// but its response was lost.
     fn unless(&self, said: Result<()>, node: u64, states: &[NodeState]) -> Result<()> {
         let Err(error) = said else { return Ok(()) };
         let is_so = |other: &Node| other.id == node && states.iter().any(|state| i32::from(*state) == other.state);
         if self.status()?.nodes.iter().any(is_so) { Ok(()) } else { Err(error) }
     }
 
-    /// Says it until the outcome is known, or all is to be dropped.
+    /// Retries a command until its outcome is known, it times out, or the run is aborted.
     fn command<T>(&self, what: &str, say: impl AsyncFn(&Client) -> Result<T, ClientError>) -> Result<T> {
         let until = Instant::now() + PATIENCE;
         let said = async {

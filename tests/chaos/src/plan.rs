@@ -1,5 +1,5 @@
-//! Which faults come, in which order: decks of all kinds, shuffled by the seed, so that each kind comes once before any
-//! comes twice.
+//! The order of faults. A deck of all kinds is shuffled by the seed and dealt, so that each kind occurs once before any
+//! occurs twice.
 
 use anyhow::{Result, ensure};
 use rand::rngs::StdRng;
@@ -8,17 +8,17 @@ use rand::{Rng, SeedableRng};
 
 use crate::faults::{Fault, KINDS, Kind, Lane};
 
-/// A fault that is to come.
+/// A fault that is about to be injected.
 pub(crate) struct Planned {
     pub(crate) kind: &'static Kind,
-    /// How long it lasts.
+    /// The duration of the fault.
     pub(crate) seconds: u64,
-    /// From where a free place for it is looked for.
+    /// The index at which the search for a free target starts.
     pub(crate) first: usize,
     pub(crate) fault: Box<dyn Fault>,
 }
 
-/// The faults of a lane, without end.
+/// The endless sequence of a lane's faults.
 pub(crate) struct Plan {
     dice: StdRng,
     kinds: Vec<&'static Kind>,
@@ -27,10 +27,10 @@ pub(crate) struct Plan {
 }
 
 impl Plan {
-    /// The plan of a lane. `only`: these kinds; all if there are none.
+    /// Creates the plan of a lane. A non-empty `only` restricts it to those kinds.
     ///
     /// # Errors
-    /// When a kind is not known.
+    /// Fails if a kind is unknown.
     pub(crate) fn new(lane: Lane, seed: u64, only: &[String]) -> Result<Self> {
         for name in only {
             ensure!(KINDS.iter().any(|kind| kind.name == name), "there is no kind of fault called {name:?}");
@@ -41,12 +41,12 @@ impl Plan {
         Ok(Self { dice, kinds: ALL.iter().filter(wanted).collect(), deck: vec![], decks: 0 })
     }
 
-    /// Whether each kind has come at least once.
+    /// Whether each kind has been dealt at least once.
     pub(crate) fn is_round(&self) -> bool {
         self.kinds.is_empty() || (self.decks > 0 && self.deck.is_empty()) || self.decks > 1
     }
 
-    /// The next fault; `None` if there are no kinds in this lane.
+    /// Returns the next fault, or `None` if the lane has no kinds.
     pub(crate) fn next(&mut self) -> Option<Planned> {
         if self.deck.is_empty() {
             self.deck.clone_from(&self.kinds);
@@ -66,7 +66,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn all_kinds_come_before_any_comes_twice_and_a_seed_gives_the_same_order() {
+    fn seeded_plan_deals_every_kind_before_repeating() {
         for lane in [Lane::Disturb, Lane::Displace] {
             let mut plan = Plan::new(lane, 7, &[]).unwrap();
             let mut again = Plan::new(lane, 7, &[]).unwrap();

@@ -1,4 +1,4 @@
-//! How far the replicas have come, read from the nodes' metrics.
+//! Reads the progress of replicas from the nodes' metrics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,10 +8,10 @@ use hansard_domain::placement::REPLICAS;
 use crate::http::metrics;
 use crate::rig::Rig;
 
-/// A shard's replica: the newest entry applied, and the record's entries.
+/// A replica's applied index, and the size of its audit log.
 pub(crate) type Applied = (u64, u64);
 
-/// Shard to replica, on one node.
+/// Returns the progress of a node's replicas, by shard.
 pub(crate) fn of_node(address: &str) -> Result<BTreeMap<String, Applied>> {
     let mut replicas: BTreeMap<String, Applied> = BTreeMap::new();
     for line in metrics(address)?.lines() {
@@ -30,15 +30,16 @@ fn gauge(line: &str, name: &str) -> Option<(String, u64)> {
     Some((shard.to_owned(), value.trim().parse().ok()?))
 }
 
-/// How many voters the shard of this name has when none is missing.
+/// Returns the full number of voters of the shard with this name.
 pub(crate) fn voters(name: &str) -> usize {
     if name == "meta" { 5 } else { REPLICAS }
 }
 
-/// Each shard's voters and observers, by the names of their places, and the entries of its record.
+/// For each shard, the slot names of its voters and observers, and the size of its audit log.
 pub(crate) type Placement = BTreeMap<String, (BTreeSet<String>, u64)>;
 
-/// Who votes where, if all replicas are equal and nothing is under way to change who they are; else what is not so yet.
+/// Returns the placement if every shard has all its voters and all replicas are equal. Otherwise the error says what is
+/// missing.
 pub(crate) fn equal(rig: &Rig) -> Result<Placement> {
     let status = rig.operator.status()?;
     let name_of = |id: &u64| -> Result<String> {

@@ -1,4 +1,4 @@
-//! The cluster with everything around it.
+//! The cluster under test, and the harness state that faults and workloads share.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -20,33 +20,32 @@ use crate::operator::{Operator, host_of};
 use crate::signals::Signals;
 use crate::slot::{PORTS, Slot, listens};
 
-/// Nodes that found the cluster.
+/// The number of nodes that bootstrap the cluster.
 pub(crate) const FOUNDERS: usize = 5;
-/// Places for nodes: one is free, for joins.
+/// The number of node slots. One stays free for joins.
 const SLOTS: usize = 6;
 pub(crate) const ROUTERS: usize = 2;
-/// The number of the router of a cluster that is made beside.
+/// The number of the side cluster's router.
 pub(crate) const BESIDE: usize = ROUTERS;
 
-/// Where things are.
+/// The directories of a run.
 #[derive(Debug, Clone)]
 pub(crate) struct Paths {
-    /// Volumes, and all else.
+    /// Contains the volumes and all other directories.
     pub(crate) root: PathBuf,
-    /// Settings and clocks.
+    /// Configuration files and clock offsets.
     pub(crate) config: PathBuf,
-    /// What the processes said.
+    /// The output of the processes.
     pub(crate) logs: PathBuf,
-    /// Histories.
     pub(crate) histories: PathBuf,
-    /// The store of the files that people send.
+    /// The file store for uploads.
     pub(crate) files: PathBuf,
-    /// The store of backups.
+    /// The backup store.
     pub(crate) backups: PathBuf,
 }
 
 impl Paths {
-    /// Makes the directories; those of an earlier run are emptied, and its histories put aside.
+    /// Creates empty directories, after archiving the previous run's histories.
     pub(crate) fn make(root: &Path) -> Result<Self> {
         let root = std::path::absolute(root)?;
         let [config, logs, histories, files, backups] =
@@ -63,7 +62,7 @@ impl Paths {
     }
 }
 
-/// The cluster with everything around it.
+/// The cluster under test, and the shared harness state.
 pub(crate) struct Rig {
     /// The program under test.
     pub(crate) hansard: String,
@@ -73,18 +72,17 @@ pub(crate) struct Rig {
     pub(crate) routers: Vec<Process>,
     pub(crate) claims: Claims,
     pub(crate) issuer: Arc<Issuer>,
-    /// When no fault was at work.
     pub(crate) calm: Calm,
     pub(crate) ledger: Arc<Ledger>,
     pub(crate) operator: Operator,
-    /// How often all nodes have changed their addresses.
+    /// The number of times that all nodes have changed their addresses.
     changes: AtomicUsize,
     /// See [`ending`](Self::ending) and [`stopping`](Self::stopping).
     signals: Signals,
 }
 
 impl Rig {
-    /// Makes namespaces, volumes and settings, and starts the servers.
+    /// Creates the namespaces, volumes and configuration, and starts the servers.
     pub(crate) fn start(hansard: &Path, paths: Paths, signals: Signals) -> Result<Self> {
         let hansard = std::path::absolute(hansard)?;
         let hansard = hansard.to_str().context("the program's path is no text")?;
@@ -120,22 +118,23 @@ impl Rig {
         })
     }
 
-    /// Whether no more faults are to come: one signal. The run heals, checks, and has its verdict.
+    /// Whether one signal has arrived. The run then injects no more faults, but still repairs, checks and gives a
+    /// verdict.
     pub(crate) fn ending(&self) -> bool {
         self.signals.ending()
     }
 
-    /// Whether all is to be dropped: a second signal.
+    /// Whether a second signal has arrived, which aborts the run.
     pub(crate) fn stopping(&self) -> bool {
         self.signals.stopping()
     }
 
-    /// Sleeps, but not when all is to be dropped.
+    /// Sleeps, but returns early if the run is aborted.
     pub(crate) fn sleep(&self, time: Duration) {
         self.sleep_unless(time, || self.stopping());
     }
 
-    /// Lets a while go by, but no longer than the run is to go on.
+    /// Sleeps, but returns early after the first signal.
     pub(crate) fn linger(&self, time: Duration) {
         self.sleep_unless(time, || self.ending());
     }
@@ -147,12 +146,12 @@ impl Rig {
         }
     }
 
-    /// Waits for something, unless all is to be dropped.
+    /// Runs a future to completion, unless the run is aborted.
     pub(crate) fn block_on<T>(&self, what: impl Future<Output = Result<T>>) -> Result<T> {
         self.operator.runtime.block_on(self.signals.unless_dropped(what))
     }
 
-    /// Waits until something is so, and says whether it came to that.
+    /// Polls until `condition` holds. Returns `false` on timeout or abort.
     pub(crate) fn wait(&self, within: Duration, mut so: impl FnMut() -> bool) -> bool {
         let until = Instant::now() + within;
         while !so() {
@@ -164,13 +163,13 @@ impl Rig {
         true
     }
 
-    /// The place of the node that has or had an address (`host:port`).
+    /// Returns the slot of the node that has or had the address `host:port`.
     pub(crate) fn slot_at(&self, address: &str) -> Result<&Slot> {
         let slot = self.slots.iter().find(|slot| slot.address == host_of(address));
-        slot.with_context(|| format!("nobody listens at {address}"))
+        slot.with_context(|| format!("no slot has the address {address}"))
     }
 
-    /// Gives all nodes another port, and all nodes and routers settings that say so, with which they start next.
+    /// Switches all nodes to the other port, and rewrites the configuration of nodes and routers for their next start.
     pub(crate) fn change_port(&self) -> Result<u16> {
         let port = PORTS[(self.changes.fetch_add(1, Ordering::SeqCst) + 1) % PORTS.len()];
         self.slots.iter().try_for_each(|slot| slot.configure(port))?;
@@ -178,7 +177,7 @@ impl Rig {
         Ok(port)
     }
 
-    /// Addresses of all servers that have one: places for nodes first, then routers.
+    /// Returns the site and address of every server: node slots first, then routers.
     pub(crate) fn addresses(&self) -> Vec<(usize, String)> {
         let nodes = self.slots.iter().map(|slot| (slot.site, slot.address.clone()));
         nodes.chain((0..ROUTERS).map(|number| (router_site(number), router_address(number)))).collect()
@@ -193,17 +192,17 @@ pub(crate) fn router_address(number: usize) -> String {
     network::address(50 + number)
 }
 
-/// Where a router serves HTTP: `host:port`.
+/// Returns a router's HTTP address as `host:port`.
 pub(crate) fn router_http(number: usize) -> String {
     format!("{}:7501", router_address(number))
 }
 
-/// Where clients reach the routers.
+/// Returns the client URLs of all routers.
 pub(crate) fn router_urls() -> Vec<String> {
     (0..ROUTERS).map(router_url).collect()
 }
 
-/// Where clients reach one.
+/// Returns the client URL of a router.
 pub(crate) fn router_url(number: usize) -> String {
     format!("http://{}:7500", router_address(number))
 }
@@ -212,14 +211,14 @@ fn router_settings(number: usize, paths: &Paths) -> PathBuf {
     paths.config.join(format!("router{number}.toml"))
 }
 
-/// Writes the settings with which a router starts next; all nodes listen on this port then.
+/// Writes the configuration for a router's next start, given the port of all nodes.
 fn configure_router(number: usize, port: u16, paths: &Paths) -> Result<()> {
     let nodes: Vec<String> = (0..SLOTS).map(|node| listens(&network::address(10 + node), port)).collect();
     let text = router_text(number, &nodes, &paths.files, paths);
     std::fs::write(router_settings(number, paths), text).context("writing a router's settings")
 }
 
-/// The settings of a router before these nodes and this store of files.
+/// Returns the configuration of a router for these nodes and this file store.
 pub(crate) fn router_text(number: usize, nodes: &[String], files: &Path, paths: &Paths) -> String {
     let (name, address) = (format!("router{number}"), router_address(number));
     format!(
@@ -231,7 +230,7 @@ pub(crate) fn router_text(number: usize, nodes: &[String], files: &Path, paths: 
     )
 }
 
-/// Makes a router's namespace and settings.
+/// Creates a router's namespace and configuration.
 pub(crate) fn router(number: usize, hansard: &str, paths: &Paths) -> Result<Process> {
     let name = format!("router{number}");
     network::attach(&name, router_site(number), &router_address(number))?;

@@ -1,4 +1,4 @@
-//! A run, from an empty machine to the verdict.
+//! Drives a run from setup to the verdict.
 
 use std::collections::BTreeSet;
 use std::os::unix::process::CommandExt;
@@ -27,14 +27,14 @@ use crate::slot::{STOP, Slot};
 use crate::verdict::{Faults, Recovery};
 use crate::{campaign, kept, scheduler, supervisor};
 
-/// Replicas are waited for beyond the time that they may take to be equal, to say how long it took.
+/// How long to wait for replicas to converge. It exceeds the allowed time, so that the actual time can be reported.
 const EVENTUALLY: Duration = Duration::from_secs(180);
-/// Another run on the same machine is waited for so long.
+/// How long to wait for another run on the same machine to finish.
 const TURN: Duration = Duration::from_secs(1_800);
-/// The cluster works undisturbed before the first fault.
+/// How long the cluster runs without faults at the start.
 const WARM_UP: Duration = Duration::from_secs(10);
 
-/// Removes everything from the machine, however the run ends.
+/// Cleans up the machine on drop, however the run ends.
 struct Tidy<'a>(&'a args::Place);
 
 impl Drop for Tidy<'_> {
@@ -43,7 +43,7 @@ impl Drop for Tidy<'_> {
     }
 }
 
-/// Runs, and prints the verdict.
+/// Performs a run, and prints the verdict.
 pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
     ensure!(rustix::process::geteuid().is_root(), "faults need root: namespaces, mounts, control groups");
     let _turn = take_turn()?;
@@ -70,7 +70,7 @@ pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
     let (faults, recovery, placement, forbidden) = outcome?;
     stop(&rig);
     let mut checked = check(&rig, &placement)?;
-    // These had to be.
+    // These refusals were expected.
     checked.refused -= forbidden;
     print!("{}{}", faults.table(), checked.report);
     println!(
@@ -95,7 +95,7 @@ pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-/// One run at a time on a machine: they share names and addresses.
+/// Takes the machine-wide lock. Runs cannot overlap, because they use the same names and addresses.
 fn take_turn() -> Result<std::fs::File> {
     let lock = std::fs::File::create("/run/hansard-chaos.lock")?;
     let until = Instant::now() + TURN;
@@ -106,8 +106,8 @@ fn take_turn() -> Result<std::fs::File> {
     Ok(lock)
 }
 
-/// Load, drills, faults, heal. How the faults went, how soon all was well again, who votes where at the end, and how many sends were refused
-/// since the rules forbid them.
+/// Runs the workloads, drills and faults, and repairs the cluster. Returns the fault counts, the recovery times, the
+/// final placement, and the number of sends that the policy refused.
 fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Placement, u64)> {
     let mut load = Load::start(rig, args.rate, &[Seat::Anywhere])?;
     let expiring = Expiring::start(rig)?;
@@ -143,7 +143,8 @@ fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Pla
     Ok((faults, recovery, placement, forbidden))
 }
 
-/// As [`work`], for the campaign of offices: messages alone, since a fire takes the rest of what an office had in hand.
+/// Like [`work`], for the `offices` campaign. Only the message workload runs, since other data is lost when the office
+/// is destroyed.
 fn work_in_offices(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Placement, u64)> {
     let mut offices = Offices::found(rig, args)?;
     let mut load = Load::start(rig, args.rate, &offices::SEATS)?;
@@ -158,7 +159,7 @@ fn work_in_offices(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Re
     Ok((faults, Recovery { missed: vec![], equal }, placement, 0))
 }
 
-/// Waits until all replicas are equal: who votes where then, and how long after the heal that was.
+/// Waits until all replicas are equal. Returns the placement, and the time since the repair.
 fn converge(rig: &Rig, healed: Instant) -> Result<(Placement, Duration)> {
     loop {
         match equal(rig) {
@@ -174,7 +175,7 @@ fn converge(rig: &Rig, healed: Instant) -> Result<(Placement, Duration)> {
     }
 }
 
-/// Stops all nodes at once, in order: their state is flushed.
+/// Stops all nodes gracefully and in parallel, so that their state is flushed.
 fn stop(rig: &Rig) {
     std::thread::scope(|scope| {
         for slot in &rig.slots {
@@ -193,7 +194,7 @@ fn check(rig: &Rig, placement: &Placement) -> Result<Summary> {
     let voters: BTreeSet<&String> = placement.values().flat_map(|(voters, _)| voters).collect();
     let voting: Vec<&Slot> = rig.slots.iter().filter(|slot| voters.contains(&slot.name)).collect();
     dump(rig, &voting)?;
-    rig.journal.say("all records are dumped");
+    rig.journal.say("all audit logs are dumped");
     let mut out = Writer::create(histories, Kind::Cluster, "end")?;
     for (id, (voters, entries)) in placement {
         let voters = voters.iter().map(String::as_str).collect();
@@ -205,7 +206,7 @@ fn check(rig: &Rig, placement: &Placement) -> Result<Summary> {
     check_files(std::slice::from_ref(histories), 1).context("checking the histories")
 }
 
-/// Dumps nodes, as many at a time as there are cores: a dump of millions of entries takes one of them for minutes.
+/// Dumps nodes in parallel, one per core. A dump of millions of entries occupies a core for minutes.
 fn dump(rig: &Rig, nodes: &[&Slot]) -> Result<()> {
     let (next, program) = (AtomicUsize::new(0), std::env::current_exe()?);
     let work = &|| -> Result<()> {
@@ -224,7 +225,7 @@ fn dump(rig: &Rig, nodes: &[&Slot]) -> Result<()> {
     })
 }
 
-/// A seed that nobody asked for.
+/// Returns the default seed.
 fn clock_seed() -> u64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     now.map_or(0, |time| time.as_secs())

@@ -1,4 +1,4 @@
-//! Carries the plan out: several disturbances at once, one displacement at a time.
+//! Executes the plan: several faults of [`Lane::Disturb`] at once, and one of [`Lane::Displace`] at a time.
 
 use std::sync::{Condvar, Mutex, PoisonError};
 use std::thread;
@@ -16,17 +16,19 @@ use crate::plan::{Plan, Planned};
 use crate::rig::Rig;
 use crate::verdict::Faults;
 
-/// Disturbances that may overlap: one or two of them last for minutes.
+/// The maximum number of overlapping disturbances. One or two of them last for minutes.
 const AT_ONCE: usize = 6;
-/// How long a fault waits for what it needs.
+/// How long a fault waits for the resources that it needs.
 const PATIENCE: Duration = Duration::from_secs(600);
-/// How long a node that was down may take to serve.
+/// The time allowed for a restarted node to serve.
 const SERVES: Duration = Duration::from_secs(20);
-/// How long it may take until all nodes are up at once, while other faults go on.
+/// The time allowed for all nodes to be up at the same time, while other faults continue.
 const WHOLE: Duration = Duration::from_secs(300);
 
-/// Runs both lanes for so long, and until each kind has come once; all is healed when it returns. What is healed last has just struck:
-/// a displacement waits until its node has its place again, which leaves the others time to become equal.
+/// Runs both lanes until the time is over and each kind has occurred once. All faults are repaired on return.
+///
+/// Disturbances continue until the last displacement is repaired. That repair is slow, and replicas would otherwise
+/// converge before the measurement starts.
 pub(crate) fn run(rig: &Rig, args: &args::Run, seed: u64) -> Result<Faults> {
     let mut disturb = Plan::new(Lane::Disturb, seed, &args.only)?;
     let mut displace = Plan::new(Lane::Displace, seed, &args.only)?;
@@ -58,19 +60,19 @@ pub(crate) fn run(rig: &Rig, args: &args::Run, seed: u64) -> Result<Faults> {
     Ok(faults)
 }
 
-/// How a fault went, from its claim to its healing.
+/// The result of a fault, from its claim to its repair.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Went {
-    /// As it should.
+    /// The fault was injected and repaired.
     Well,
-    /// It was not installed; whatever of it there was is healed.
+    /// The fault was not installed, and any partial effect was repaired.
     Skipped,
-    /// It is not healed.
+    /// The repair failed.
     Badly,
 }
 
-/// Whether another replica may be taken away after a displacement that went so. One that was skipped may have gone half-way, and a
-/// replica be missing: then the next one could take the last, unless the cluster is seen to be whole. `allowed`: it may be skipped.
+/// Whether another displacement may follow one with this result. A skipped displacement may have removed a replica, so
+/// the next one could remove the last copy. It is only tolerated if skipping is `allowed` and no replica is missing.
 fn may_go_on(went: Went, allowed: bool, is_whole: impl FnOnce() -> bool) -> bool {
     match went {
         Went::Well => true,
@@ -79,12 +81,12 @@ fn may_go_on(went: Went, allowed: bool, is_whole: impl FnOnce() -> bool) -> bool
     }
 }
 
-/// Waits until no replica is missing, or no more is displaced anyway.
+/// Waits until no replica is missing, or the run is ending.
 fn is_whole(rig: &Rig) -> bool {
     rig.wait(WHOLE, || rig.ending() || members::are_whole(rig).is_ok_and(|whole| whole))
 }
 
-/// One fault, from its claim to its healing.
+/// Claims a fault's resources, and injects and repairs the fault.
 pub(crate) fn one(rig: &Rig, faults: &Faults, mut planned: Planned) -> Went {
     let (name, fault) = (planned.kind.name, &mut planned.fault);
     let Some(claim) = rig.claims.take(planned.kind.needs, planned.first, PATIENCE) else {
@@ -92,7 +94,7 @@ pub(crate) fn one(rig: &Rig, faults: &Faults, mut planned: Planned) -> Went {
         note(rig, faults, name, &Outcome::Skipped(why));
         return Went::Skipped;
     };
-    // It waited for its claim while the run was ended.
+    // The run was ended during the wait for the claim.
     if rig.ending() {
         return Went::Well;
     }
@@ -102,7 +104,7 @@ pub(crate) fn one(rig: &Rig, faults: &Faults, mut planned: Planned) -> Went {
     }
     let disturbed = rig.calm.disturb(rig.journal.now());
     let outcome = fault.install(rig, &numbers).unwrap_or_else(|error| Outcome::Skipped(format!("{error:#}")));
-    // One that was dropped half-way says nothing.
+    // The outcome of an aborted installation is meaningless.
     if !rig.stopping() {
         note(rig, faults, name, &outcome);
     }
@@ -122,8 +124,8 @@ pub(crate) fn one(rig: &Rig, faults: &Faults, mut planned: Planned) -> Went {
     }
 }
 
-/// A node that has ended, of what struck it before, is down for as long as somebody has hands on it: what is to strike it now must find
-/// it at work. One that does not come up for long is left to the supervisor.
+/// Restarts nodes that exited after an earlier fault, so that the next fault finds them running. The supervisor does
+/// not restart a claimed node. A node that does not come up in time is left to the supervisor.
 pub(crate) fn bring_up(rig: &Rig, nodes: &[usize]) {
     for slot in nodes.iter().map(|node| &rig.slots[*node]) {
         rig.wait(SERVES, || {
@@ -140,7 +142,7 @@ fn note(rig: &Rig, faults: &Faults, name: &'static str, outcome: &Outcome) {
     faults.note(name, outcome);
 }
 
-/// Places for disturbances.
+/// A semaphore that limits the number of concurrent disturbances.
 struct Places {
     free: Mutex<usize>,
     changed: Condvar,
@@ -164,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_displacement_that_may_be_skipped_stops_no_others_once_the_cluster_is_whole() {
+    fn allowed_skip_continues_only_when_fully_replicated() {
         assert!(may_go_on(Went::Skipped, true, || true));
         assert!(!may_go_on(Went::Skipped, true, || false));
         assert!(!may_go_on(Went::Skipped, false, || true));

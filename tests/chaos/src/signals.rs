@@ -1,4 +1,4 @@
-//! Ctrl-C and its kin: the first ends the faults early, a second one drops the run.
+//! Handles SIGINT and SIGTERM. The first signal ends the faults early, and a second aborts the run.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -8,15 +8,15 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Between two looks of those who wait for something else.
+/// The interval at which waiting futures check for an abort.
 const GLANCE: Duration = Duration::from_millis(50);
 
-/// Signals so far. Clones share them.
+/// The number of signals received, shared between clones.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Signals(Arc<AtomicU32>);
 
 impl Signals {
-    /// Counts interrupts and terminations from now on; they end this process no more.
+    /// Starts counting SIGINT and SIGTERM, which then no longer terminate the process.
     pub(crate) fn listen() -> Result<Self> {
         let signals = Self::default();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -39,17 +39,18 @@ impl Signals {
         Ok(signals)
     }
 
-    /// Whether no more faults are to come: one signal. The run heals, checks, and has its verdict.
+    /// Whether one signal has arrived. The run then injects no more faults, but still repairs, checks and gives a
+    /// verdict.
     pub(crate) fn ending(&self) -> bool {
         self.0.load(Ordering::SeqCst) > 0
     }
 
-    /// Whether all is to be dropped: a second signal.
+    /// Whether a second signal has arrived, which aborts the run.
     pub(crate) fn stopping(&self) -> bool {
         self.0.load(Ordering::SeqCst) > 1
     }
 
-    /// Does it, unless all is to be dropped first.
+    /// Runs a future to completion, unless the run is aborted first.
     pub(crate) async fn unless_dropped<T>(&self, what: impl Future<Output = Result<T>>) -> Result<T> {
         let dropped = async {
             while !self.stopping() {

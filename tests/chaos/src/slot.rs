@@ -1,4 +1,4 @@
-//! A place for a node: an address, a filesystem, control groups, and the process, if any.
+//! A slot for a node: its address, filesystem, control groups and process.
 
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
@@ -14,48 +14,44 @@ use crate::host::process::Process;
 use crate::host::volume::Volume;
 use crate::rig::{FOUNDERS, Paths};
 
-/// What lets a node's time of day be another; Debian's place for it.
+/// Debian's path of libfaketime, which shifts a node's wall clock.
 pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
-/// How long a node may take to hand over, flush and end.
+/// The time allowed for a node to drain, flush and exit.
 pub(crate) const STOP: Duration = Duration::from_secs(60);
-/// Shards of the cluster: few, so that each has much to do on a small machine.
+/// The number of shards. It is small, so that each shard is busy even on a small machine.
 const SHARDS: usize = 6;
-/// Nodes that keep the store of files: each reads the whole record.
+/// The number of nodes that maintain the file store. Each reads the entire audit log.
 const KEEPERS: usize = 2;
 
-/// A place for a node.
+/// The resources of one node. They outlive the node if it is replaced.
 #[derive(Debug)]
 pub(crate) struct Slot {
-    /// Its number, from 0.
+    /// The index of the slot.
     pub(crate) number: usize,
-    /// The node's name.
     pub(crate) name: String,
-    /// The number of its site.
+    /// The index of the node's site.
     pub(crate) site: usize,
-    /// Its address without a port.
+    /// The node's address, without a port.
     pub(crate) address: String,
-    /// Its filesystem.
     pub(crate) volume: Volume,
-    /// Its control groups.
     pub(crate) cgroup: Cgroup,
-    /// Its process.
     pub(crate) process: Process,
     clock: PathBuf,
     settings: PathBuf,
-    /// The store of the files that people send.
+    /// The file store for uploads.
     files: PathBuf,
 }
 
-/// Where nodes listen for nodes and routers: all on the first port, until their addresses change.
+/// The ports for cluster traffic. All nodes use the first one until the `addresses` fault switches them.
 pub(crate) const PORTS: [u16; 2] = [7400, 7410];
 
-/// `host:port` where a node at this address listens for nodes and routers.
+/// Returns the `host:port` at which a node listens for nodes and routers.
 pub(crate) fn listens(address: &str, port: u16) -> String {
     format!("{address}:{port}")
 }
 
 impl Slot {
-    /// Makes one, with an empty filesystem.
+    /// Creates a slot with an empty filesystem.
     pub(crate) fn make(number: usize, hansard: &str, paths: &Paths) -> Result<Self> {
         let (name, site, address) = (format!("node{number}"), number % SITES.len(), network::address(10 + number));
         network::attach(&name, site, &address)?;
@@ -69,7 +65,7 @@ impl Slot {
             ("LD_PRELOAD", FAKETIME.to_owned()),
             ("FAKETIME_TIMESTAMP_FILE", clock.display().to_string()),
             ("FAKETIME_CACHE_DURATION", "1".to_owned()),
-            // Timers and elections go by the monotonic clock, which no operator can set.
+            // Timers and elections use the monotonic clock, which an operator cannot set.
             ("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned()),
         ];
         let process = Process {
@@ -87,11 +83,11 @@ impl Slot {
         Ok(slot)
     }
 
-    /// Writes the settings with which the node starts next. It and all others listen on this port then.
+    /// Writes the configuration for the node's next start, given the port of all nodes.
     pub(crate) fn configure(&self, port: u16) -> Result<()> {
         let Self { number, name, address, .. } = self;
         let seeds: Vec<String> = (0..FOUNDERS).map(|founder| listens(&network::address(10 + founder), port)).collect();
-        // No scanner looks into files. Of two nodes that say so one is always there.
+        // Files are not scanned. Two nodes have this setting, so that one of them is always available.
         let keeps =
             if *number < KEEPERS { format!("files = {:?}\nscan = \"none\"\n", self.files) } else { String::new() };
         let text = format!(
@@ -105,21 +101,21 @@ impl Slot {
         std::fs::write(&self.settings, text).context("writing a node's settings")
     }
 
-    /// The node's data.
+    /// The node's data directory.
     pub(crate) fn data(&self) -> PathBuf {
         self.volume.path().join("data")
     }
 
-    /// Shifts the node's time of day, in seconds.
+    /// Sets the offset of the node's wall clock, in seconds.
     pub(crate) fn shift_clock(&self, seconds: i64) -> Result<()> {
-        // In one step: half a number would be another one.
+        // Replace the file atomically, since a partly written number would be a different offset.
         let fresh = self.clock.with_extension("new");
         std::fs::write(&fresh, format!("{seconds:+}"))?;
         std::fs::rename(&fresh, &self.clock).context("setting the clock")
     }
 
-    /// Writes a file to the node's disk as one of the node's control groups, and removes it; whether all of it could be written.
-    /// `operands`: how `dd` is to write it.
+    /// Writes and removes a file on the node's disk, from inside the node's control groups. `operands` are passed to
+    /// `dd`. Returns whether the write succeeded.
     pub(crate) fn write_beside(&self, operands: &str) -> Result<bool> {
         let file = self.volume.path().join("probe");
         let joins: String =
@@ -134,7 +130,7 @@ impl Slot {
         }
     }
 
-    /// The node has never been: all data is gone, the process too.
+    /// Kills the node and deletes all of its data.
     pub(crate) fn wipe(&self) -> Result<()> {
         self.process.kill()?;
         self.volume.unmount()?;
@@ -142,15 +138,15 @@ impl Slot {
     }
 }
 
-/// Has nodes lose their power at once, and makes their disks ready for the next start. Whatever fails on the way, each disk is mounted
-/// again: a run whose nodes have none proves nothing.
+/// Simulates a simultaneous power failure of these nodes, and prepares their disks for the next start. Each disk is
+/// remounted even if a step fails, because a run without disks proves nothing.
 pub(crate) fn lose_power(slots: &[&Slot]) -> Result<()> {
     let each = |what: &str, step: &dyn Fn(&Slot) -> Result<()>| {
         let done = slots.iter().map(|slot| step(slot).with_context(|| format!("{what} {}", slot.name)));
         done.collect::<Vec<Result<()>>>().into_iter().collect::<Result<()>>()
     };
-    // All disks first: no node may hear that another is gone and still write.
-    let cut = each("cutting the power of", &|slot| slot.volume.cut_power());
+    // Stop all disks first, so that no node can notice another's failure and still write.
+    let cut = each("powering off", &|slot| slot.volume.cut_power());
     let killed = each("killing", &|slot| slot.process.kill());
     let booted = each("booting", &|slot| slot.volume.boot());
     cut.and(killed).and(booted)

@@ -1,4 +1,4 @@
-//! Restarts servers that have ended while no fault has hands on them, as an init system does.
+//! Restarts nodes that exit while no fault has claimed them, as an init system would.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -6,22 +6,21 @@ use std::time::{Duration, Instant};
 use crate::rig::Rig;
 use crate::slot::Slot;
 
-/// Between two looks.
+/// The interval between two checks.
 const ROUND: Duration = Duration::from_millis(200);
-/// A node that ends so soon after its start, so often in a row, does not come up by itself.
+/// A node is given up if it exits this soon after its start more than [`TRIES`] times in a row.
 const SOON: Duration = Duration::from_secs(5);
 const TRIES: u32 = 6;
 
-/// How long a node that is to be turned away may take for that: it must reach a majority, which other faults may hold
-/// up.
+/// The time allowed for a node to be rejected. It must first reach a majority, which other faults may delay.
 const TURNED_AWAY: Duration = Duration::from_secs(90);
 
-/// Whether a node that was just started ends by itself. A fault must have it, so that it is not started again.
+/// Whether a node that was just started exits. The caller must have claimed the node, so that it is not restarted.
 pub(crate) fn ends_by_itself(rig: &Rig, slot: &Slot) -> bool {
     rig.wait(TURNED_AWAY, || slot.process.pid().is_none() || slot.process.ended().is_some())
 }
 
-/// Runs until `done` says so.
+/// Runs until `done` returns `true`.
 pub(crate) fn supervise(rig: &Rig, done: impl Fn() -> bool) {
     let mut starts: BTreeMap<usize, (Instant, u32)> = BTreeMap::new();
     while !done() {

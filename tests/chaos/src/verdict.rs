@@ -1,4 +1,4 @@
-//! What a run came to.
+//! Decides whether a run passed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,12 +10,12 @@ use hansard_checker::{Summary, Violation};
 use crate::drill::quantile;
 use crate::faults::Outcome;
 
-/// For how long rooms may take no messages after a kill of their leader, p99.
+/// The maximum p99 time for which rooms may accept no messages after their leader is killed.
 const MISSED: Duration = Duration::from_secs(2);
-/// Replicas must be equal so soon after the last fault is healed.
+/// The maximum time for replicas to converge after the last fault is repaired.
 const EQUAL: Duration = Duration::from_secs(30);
 
-/// How the faults of one kind went.
+/// The outcomes of the faults of one kind.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Count {
     installed: u64,
@@ -23,7 +23,7 @@ pub(crate) struct Count {
     indeterminate: u64,
 }
 
-/// How all faults went.
+/// The outcomes of all faults, by kind.
 #[derive(Debug, Default)]
 pub(crate) struct Faults {
     kinds: Mutex<BTreeMap<&'static str, Count>>,
@@ -44,7 +44,7 @@ impl Faults {
         self.kinds.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// A line for each kind.
+    /// Returns a table with one line per kind.
     pub(crate) fn table(&self) -> String {
         let line = |(kind, count): (&str, Count)| {
             let Count { installed, skipped, indeterminate } = count;
@@ -53,7 +53,8 @@ impl Faults {
         self.counts().into_iter().map(line).collect()
     }
 
-    /// The verdict. `failures`: whatever else must not have happened; `allowed`: kinds that need not take hold.
+    /// Computes the verdict. `failures` are the other failures of the run, and `allowed` lists the kinds that need not
+    /// take effect.
     pub(crate) fn verdict(
         &self,
         checked: &Summary,
@@ -84,13 +85,13 @@ impl Faults {
                 whys.push(format!("{kind} could not be injected: {} skipped", count.skipped));
             }
             if count.installed == 0 {
-                whys.push(format!("{kind} never took hold"));
+                whys.push(format!("{kind} never took effect"));
             }
         }
         if checked.report.total() > 0 {
             whys.push(format!("the checker found {} violations", checked.report.total()));
         }
-        // All are members and keep to the limits, and what a server has no room for now is sent again: nothing may be refused for good.
+        // All senders are members and stay within the limits, and overload is retried, so no send may be refused.
         if checked.refused > 0 {
             whys.push(format!("{} sends were refused; the senders' histories say why", checked.refused));
         }
@@ -101,17 +102,17 @@ impl Faults {
     }
 }
 
-/// How soon the cluster was well again.
+/// The measured recovery times.
 #[derive(Debug, Default)]
 pub(crate) struct Recovery {
-    /// For how long rooms took no messages after each kill of a leader, sorted.
+    /// The sorted times for which rooms accepted no messages after each leader kill.
     pub(crate) missed: Vec<Duration>,
-    /// After the heal, until all replicas were equal.
+    /// The time from the repair until all replicas were equal.
     pub(crate) equal: Duration,
 }
 
 impl Recovery {
-    /// For how long rooms took no messages: of a hundred kills all but the worst, of fewer the worst.
+    /// Returns the p99 failover time, which is the maximum if there were fewer than a hundred kills.
     fn missed_p99(&self) -> Duration {
         quantile(&self.missed, 0.99)
     }
@@ -140,12 +141,12 @@ impl fmt::Display for Recovery {
     }
 }
 
-/// What a run came to.
+/// The result of a run.
 #[derive(Debug)]
 pub(crate) struct Verdict {
     /// The last line that is printed.
     pub(crate) line: String,
-    /// Why the run has failed; it has passed if there is nothing.
+    /// The reasons why the run failed. It passed if there are none.
     pub(crate) whys: Vec<String>,
 }
 
@@ -157,14 +158,14 @@ mod tests {
         Summary { acked: 10, ..Summary::default() }
     }
 
-    /// Why a run fails in which nothing failed but faults.
+    /// Returns the failure reasons of a run in which only the faults may have failed.
     fn whys(faults: &Faults, allowed: &[&str]) -> Vec<String> {
         let allowed: Vec<String> = allowed.iter().map(|kind| (*kind).to_owned()).collect();
         faults.verdict(&checked(), &Recovery::default(), vec![], &allowed).whys
     }
 
     #[test]
-    fn passes_only_when_every_kind_took_hold_and_nothing_failed() {
+    fn run_passes_only_if_every_fault_kind_took_effect() {
         let faults = Faults::default();
         faults.note("kill", &Outcome::Installed(String::new()));
         let verdict = faults.verdict(&checked(), &Recovery::default(), vec![], &[]);
@@ -173,14 +174,14 @@ mod tests {
             "chaos acked=10 faults_installed=1/1 skipped=0 lost=0 doubled=0 reordered=0 phantom=0"
         );
         assert!(verdict.whys.is_empty());
-        let failed = faults.verdict(&checked(), &Recovery::default(), vec!["a node went on".to_owned()], &[]);
-        assert_eq!(failed.whys, ["a node went on"]);
+        let failed = faults.verdict(&checked(), &Recovery::default(), vec!["a node kept running".to_owned()], &[]);
+        assert_eq!(failed.whys, ["a node kept running"]);
         let idle = faults.verdict(&Summary::default(), &Recovery::default(), vec![], &[]);
         assert_eq!(idle.whys, ["nothing was acked"]);
         let refused = faults.verdict(&Summary { refused: 2, ..checked() }, &Recovery::default(), vec![], &[]);
         assert_eq!(refused.whys, ["2 sends were refused; the senders' histories say why"]);
         faults.note("loss", &Outcome::Indeterminate(String::new()));
-        assert_eq!(whys(&faults, &[]), ["loss never took hold"]);
+        assert_eq!(whys(&faults, &[]), ["loss never took effect"]);
         faults.note("loss", &Outcome::Installed(String::new()));
         assert!(whys(&faults, &[]).is_empty());
     }
@@ -198,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_is_replaced_within_two_seconds_and_replicas_are_equal_within_thirty() {
+    fn slow_failover_or_convergence_fails_the_run() {
         let whys = |missed: &[u64], equal: u64| {
             let missed = missed.iter().map(|ms| Duration::from_millis(*ms)).collect();
             let recovery = Recovery { missed, equal: Duration::from_millis(equal) };
@@ -206,7 +207,7 @@ mod tests {
         };
         assert!(whys(&[], 30_000).is_empty());
         assert!(whys(&[50, 60, 70, 80, 2_000], 0).is_empty());
-        // Of a few kills the longest counts, of a hundred the second longest.
+        // With a few kills the longest time counts, and with a hundred the second longest.
         assert_eq!(
             whys(&[50, 60, 70, 80, 2_001], 0),
             ["a lost leader was missed for 2.001s (p99 of 5 kills), of at most 2s"]

@@ -199,9 +199,9 @@ impl<'a> Offices<'a> {
         rig.sleep(Duration::from_secs(required));
         rig.linger(Duration::from_secs(seconds - required));
         if load.all_rooms_took().is_none() && !rig.ending() {
-            rig.journal.fail(format!("some room took no message while {} was cut off", SITES[site]));
+            rig.journal.fail(format!("some room took no message while {} was isolated", SITES[site]));
         }
-        rig.journal.say(format!("{} sends were acked during the cut", load.acked() - acked));
+        rig.journal.say(format!("{} sends were acked during the isolation", load.acked() - acked));
         if burnt {
             self.burn(site)?;
         }

@@ -1,4 +1,4 @@
-//! The history of a person who has several things to do at once.
+//! Records the history of a user with concurrent sends.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -11,12 +11,12 @@ use tokio::time::Instant;
 
 use crate::journal::RunClock;
 
-/// What became of something.
+/// The outcome of a send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// It has this seq.
+    /// Committed with this seq.
     Acked(u64),
-    /// It was not done and never will be: the reason, a constant.
+    /// Definitely not committed. Holds the error reason.
     Refused(String),
     Unknown,
 }
@@ -31,7 +31,7 @@ impl From<Result<u64, ClientError>> for Outcome {
     }
 }
 
-/// Writes down each send with its outcome.
+/// Writes each send and its outcome to a history.
 #[derive(Debug)]
 pub(crate) struct Diary {
     history: Mutex<Writer>,
@@ -47,19 +47,19 @@ impl Diary {
         self.history.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What the clock of all histories says.
+    /// Returns the current time on the clock of the histories.
     pub(crate) fn now(&self) -> u64 {
         self.clock.now()
     }
 
-    /// Says something, and insists for so long.
+    /// Sends and records a message, retrying until `timeout`.
     pub(crate) async fn say(&self, client: &Client, room: &str, text: &str, patience: Duration) -> Result<Outcome> {
         let until = Instant::now() + patience;
         let send = |id| async move { client.send_with(room, text, id, until).await.map(|sent| sent.seq).into() };
         self.note(room, text, send).await
     }
 
-    /// Sends something by `send`, which is given a request id.
+    /// Calls `send` with a new request id, and records the attempt and its outcome.
     pub(crate) async fn note<F>(&self, room: &str, text: &str, send: impl FnOnce(RequestId) -> F) -> Result<Outcome>
     where
         F: Future<Output = Outcome>,
@@ -76,7 +76,7 @@ impl Diary {
         Ok(outcome)
     }
 
-    /// Ends the history.
+    /// Closes the history.
     pub(crate) fn finish(self) -> Result<()> {
         self.history.into_inner().unwrap_or_else(PoisonError::into_inner).finish()
     }

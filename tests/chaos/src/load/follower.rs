@@ -1,4 +1,4 @@
-//! A person who follows all rooms from their first entry, and goes on from the last one seen after every absence.
+//! A subscriber that follows all rooms from their first entry, and resumes from its cursors after each reconnect.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,14 +13,14 @@ use rand::{Rng, SeedableRng};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, timeout_at};
 
-/// Items taken at a time.
+/// The maximum number of items received at a time.
 const BATCH: usize = 256;
-/// How often one looks up from a room where nothing happens.
+/// How often the stop conditions are checked in an idle room.
 const GLANCE: Duration = Duration::from_millis(500);
-/// How long one stays who comes and goes, in seconds.
+/// The session length of a subscriber that keeps reconnecting, in seconds.
 const STAY: std::ops::Range<u64> = 3..20;
 
-/// Follows until all of every room is seen. `heads`: their last seqs, once nothing more is sent.
+/// Follows until it has received every room completely. `heads` provides their last seqs once sending has stopped.
 pub(super) async fn run<F: Future<Output = Result<Client, ClientError>>>(
     number: usize,
     connect: impl Fn(usize) -> F,
@@ -53,7 +53,7 @@ pub(super) async fn run<F: Future<Output = Result<Client, ClientError>>>(
     history.finish()
 }
 
-/// One stay in one room.
+/// The subscription to one room during one session.
 struct Visit<'a> {
     room: &'a str,
     number: usize,
@@ -63,7 +63,7 @@ struct Visit<'a> {
 }
 
 impl Visit<'_> {
-    /// Whether all of the room is seen.
+    /// Records the room's events, and returns whether it has reached the room's end.
     async fn follow(self, client: &Client, cursor: &mut u64) -> Result<bool> {
         let room = self.room;
         self.history.lock().await.line(&Line::Start { room, after: *cursor })?;

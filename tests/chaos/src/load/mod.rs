@@ -1,4 +1,4 @@
-//! People at work: senders with request ids, and subscribers. Each writes its history.
+//! The message workload: senders and subscribers, each of which writes a history.
 
 mod diary;
 mod follower;
@@ -26,27 +26,27 @@ pub(crate) use seat::Seat;
 use sender::Sender;
 use tally::Tally;
 
-/// Rooms: several for each shard.
+/// The number of rooms, several per shard.
 const ROOMS: usize = 16;
-/// Senders. Every second one waits for each ack before its next send.
+/// The number of senders. Every second sender waits for each ack before its next send.
 const SENDERS: usize = 8;
-/// How much of all that is sent comes from one who waits, and from one who does not.
+/// The share of the total rate for one sender that waits for acks, and for one that does not.
 const SHARES: [f64; 2] = [1.0 / 32.0, 7.0 / 32.0];
-/// Subscribers, all of all rooms. Every second one goes and comes back all the time.
+/// The number of subscribers, each following all rooms. Every second subscriber keeps reconnecting.
 const FOLLOWERS: usize = 4;
 
-/// How long the cluster may take to serve.
+/// The time allowed for the cluster to accept a connection.
 const SERVES: Duration = Duration::from_secs(120);
-/// How long sends that are under way may take to end: longer than any sender insists.
+/// The time allowed for sends in flight to finish. It is longer than any sender's retries.
 const ENDS: Duration = Duration::from_secs(90);
-/// How long subscribers may take to see the last of a room.
+/// The time allowed for subscribers to reach the end of a room.
 const SEEN: Duration = Duration::from_secs(120);
 
-/// Everybody at work.
+/// The running senders and subscribers.
 pub(crate) struct Load {
     rooms: Arc<Vec<String>>,
     tally: Arc<Tally>,
-    /// Senders send no more.
+    /// Tells the senders to stop.
     enough: Arc<AtomicBool>,
     /// For each sender, whether its client keeps no provisional message.
     settled: [Arc<AtomicBool>; SENDERS],
@@ -55,7 +55,8 @@ pub(crate) struct Load {
     heads: tokio::sync::watch::Sender<Option<Vec<u64>>>,
 }
 
-/// Connects as a person, with one of the routers first; tries for as long as a cluster may be away.
+/// Connects with a user's token, trying the router `first` first. Keeps retrying for as long as the cluster may be
+/// down.
 pub(crate) async fn connect(token: &str, first: usize) -> Result<Client, ClientError> {
     let mut routers = router_urls();
     let count = routers.len();
@@ -66,14 +67,14 @@ pub(crate) async fn connect(token: &str, first: usize) -> Result<Client, ClientE
 fn settings(routers: Vec<String>, token: &str) -> Config {
     Config {
         connect_deadline: SERVES,
-        // Insists until it knows, through all faults but the longest.
+        // Long enough to get an outcome during all but the longest faults.
         deadline: Duration::from_secs(45),
         ..Config::new(routers, token)
     }
 }
 
 impl Load {
-    /// Makes rooms, lets everybody in, and starts them. People sit, and rooms are made, at the `seats` in turn.
+    /// Creates the rooms, adds all users and starts them. Users and rooms are assigned to `seats` in rotation.
     pub(crate) fn start(rig: &Rig, rate: u64, seats: &[Seat]) -> Result<Self> {
         let owner = rig.issuer.token("owner", &[])?;
         let senders = (0..SENDERS).map(|n| rig.issuer.token(&format!("sender{n}"), &[])).collect::<Result<Vec<_>>>()?;
@@ -125,12 +126,11 @@ impl Load {
         Ok(load)
     }
 
-    /// All rooms.
     pub(crate) fn rooms(&self) -> &Arc<Vec<String>> {
         &self.rooms
     }
 
-    /// Sends that were acked so far.
+    /// Returns the number of sends acked so far.
     pub(crate) fn acked(&self) -> u64 {
         self.tally.acked()
     }
@@ -140,17 +140,17 @@ impl Load {
         self.settled.iter().all(|sender| sender.load(Ordering::SeqCst))
     }
 
-    /// Begins to look for the first acks of what is sent from a time on.
+    /// Starts watching for each room's first ack of a message sent at or after `time`.
     pub(crate) fn watch_from(&self, time: u64) {
         self.tally.watch_from(time);
     }
 
-    /// When the last room acked something that was sent since then; `None` while one has not.
+    /// Returns when the last room gave such an ack, or `None` if a room has not yet.
     pub(crate) fn all_rooms_took(&self) -> Option<u64> {
         self.tally.all_acked()
     }
 
-    /// No more is sent; waits for the outcome of all that was.
+    /// Stops the senders, and waits for all outstanding outcomes.
     pub(crate) fn finish_sending(&mut self, rig: &Rig) -> Result<()> {
         self.enough.store(true, Ordering::SeqCst);
         rig.block_on(async {
@@ -161,7 +161,7 @@ impl Load {
         })
     }
 
-    /// Waits until all subscribers have seen all of every room.
+    /// Waits until all subscribers have reached the end of every room.
     pub(crate) fn finish_following(self, rig: &Rig) -> Result<()> {
         let token = rig.issuer.token("owner", &[])?;
         rig.block_on(async {
@@ -181,7 +181,7 @@ impl Load {
     }
 }
 
-/// The last seq of a room.
+/// Returns the last seq of a room.
 async fn head(client: &Client, room: &str) -> Result<u64> {
     let mut follow = client.follow(room, Start::Now)?;
     loop {

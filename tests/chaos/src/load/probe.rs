@@ -31,7 +31,7 @@ impl Probe {
     /// Sends to every room repeatedly for `duration`, and returns the longest wait for an ack.
     ///
     /// # Errors
-    /// A message was not acked within `limit`.
+    /// Fails if a message is not acked within `limit`.
     pub(crate) async fn longest_wait(&self, diary: &Diary, duration: Duration, limit: Duration) -> Result<Duration> {
         let (start, mut longest) = (Instant::now(), Duration::ZERO);
         while start.elapsed() < duration {

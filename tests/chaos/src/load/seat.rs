@@ -1,4 +1,4 @@
-//! Where somebody connects.
+//! Chooses the router to which a user connects.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,23 +9,24 @@ use tokio::net::TcpStream;
 use super::{connect, settings};
 use crate::rig::{router_address, router_url, router_urls};
 
-/// Longer than an office's router admits nobody after its lease.
+/// Longer than an isolated office's router refuses connections after its lease has expired.
 const CUT_OFF: Duration = Duration::from_secs(3_600);
 
-/// See the module.
+/// The router that a user prefers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Seat {
-    /// At any router.
+    /// Any router.
     Anywhere,
-    /// At the router of this number, as somebody in its office does, until its process is gone.
+    /// The router with this number, as for a user in its office. Others are used only if its process is gone.
     At(usize),
 }
 
 impl Seat {
-    /// Connects as a person. `first`: which router to try first, where there is a choice.
+    /// Connects with a user's token. `first` is the router to try first, if there is a choice.
     pub(super) async fn connect(self, token: &str, first: usize) -> Result<Client, ClientError> {
         let Self::At(router) = self else { return connect(token, first).await };
-        // The harness reaches all routers whatever is cut, so the SDK would move on to one that serves.
+        // The harness reaches all routers despite partitions, so without this connector the SDK would switch to one
+        // that serves.
         let connector = Connector(Arc::new(move |other| {
             Box::pin(async move {
                 let stream = match TcpStream::connect(format!("{}:7500", router_address(router))).await {

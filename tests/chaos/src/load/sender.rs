@@ -1,6 +1,6 @@
-//! A person who sends to all rooms, each message with an id of its own that is kept through every retry. One waits for each
-//! ack; another sends bursts, and many at a time, but not too many to one room: rooms whose shard is away must not keep it
-//! from the others.
+//! A user who sends to all rooms, and retries each message with the same request id. One kind of sender waits for each
+//! ack. The other sends concurrent bursts, with a limit per room, so that an unavailable shard does not block the other
+//! rooms.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,15 +22,15 @@ use super::tally::Tally;
 use crate::journal::RunClock;
 use crate::ledger::{Ledger, Said};
 
-/// Sends under way of one who does not wait for each ack: as many as a router takes from a session.
+/// The maximum number of sends in flight for a bursting sender. It equals a router's limit per session.
 const WINDOW: usize = 256;
-/// Of them, to one room.
+/// The maximum number of sends in flight per room.
 const ROOM_WINDOW: usize = 24;
-/// Sends that one who does not wait begins at once.
+/// The number of sends in a burst.
 const BURST: u32 = 8;
-/// One of so many sends is given up soon, and its outcome never learned.
+/// One in this many sends gets a very short deadline, so that its outcome may stay unknown.
 const IMPATIENT: u32 = 24;
-/// How long the others insist.
+/// How long the other sends are retried.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(super) struct Sender {
@@ -44,11 +44,11 @@ pub(super) struct Sender {
     /// Set while its client keeps no provisional message.
     pub(super) is_settled: Arc<AtomicBool>,
     pub(super) clock: RunClock,
-    /// Messages per second, at most.
+    /// The maximum number of messages per second.
     pub(super) rate: f64,
     /// Whether it waits for each ack.
     pub(super) waits: bool,
-    /// Room to sends under way.
+    /// The number of sends in flight, by room.
     pub(super) busy: Vec<usize>,
     pub(super) history: Writer,
 }
@@ -64,7 +64,7 @@ struct Sent {
 }
 
 impl Sender {
-    /// Sends until it is enough, and all outcomes are known or given up.
+    /// Sends until asked to stop, and then waits until every send has an outcome or has timed out.
     pub(super) async fn run(mut self) -> Result<()> {
         let mut dice = StdRng::seed_from_u64(self.number as u64);
         let mut client = self.seat.connect(&self.token, self.number).await?;
@@ -75,7 +75,7 @@ impl Sender {
         let mut due = Instant::now();
         let mut count = 0;
         while !self.enough.load(Ordering::SeqCst) {
-            // Whoever is behind does not catch up: faults would be followed by storms.
+            // Do not catch up after a delay, or each fault would be followed by a burst of load.
             due = Instant::now().max(due + pause);
             loop {
                 tokio::select! {

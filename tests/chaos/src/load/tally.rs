@@ -1,13 +1,13 @@
-//! What the senders have so far, for those who watch.
+//! Tracks the senders' progress for the rest of the harness.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-/// Counts acks, and notes in each room the first ack of something that was sent after a given time.
+/// Counts acks, and records each room's first ack of a message sent after a given time.
 #[derive(Debug)]
 pub(crate) struct Tally {
     acked: AtomicU64,
     watched: AtomicU64,
-    /// Room to when it acked what was sent after `watched`; 0: not yet.
+    /// For each room, the time of the first ack of a message sent after `watched`, or 0 if there is none yet.
     first: Vec<AtomicU64>,
 }
 
@@ -20,11 +20,11 @@ impl Tally {
         }
     }
 
-    /// A send to a room was acked. Times are the histories'.
+    /// Records an ack. Times are on the clock of the histories.
     pub(crate) fn ack(&self, room: usize, invoked: u64, returned: u64) {
         self.acked.fetch_add(1, Ordering::Relaxed);
         if invoked >= self.watched.load(Ordering::SeqCst) {
-            // Only the first one counts.
+            // Only the first ack counts.
             let _ = self.first[room].compare_exchange(0, returned, Ordering::SeqCst, Ordering::SeqCst);
         }
     }
@@ -33,14 +33,14 @@ impl Tally {
         self.acked.load(Ordering::Relaxed)
     }
 
-    /// Forgets what was noted, and looks at what is sent from this time on.
+    /// Resets the first acks, and watches messages sent from `time` on.
     pub(crate) fn watch_from(&self, time: u64) {
         self.watched.store(u64::MAX, Ordering::SeqCst);
         self.first.iter().for_each(|first| first.store(0, Ordering::SeqCst));
         self.watched.store(time, Ordering::SeqCst);
     }
 
-    /// When the last room acked something for the first time since; `None` while one has not.
+    /// Returns the latest of the rooms' first acks, or `None` if a room has none yet.
     pub(crate) fn all_acked(&self) -> Option<u64> {
         let times = self.first.iter().map(|first| first.load(Ordering::SeqCst));
         times.map(|time| (time > 0).then_some(time)).collect::<Option<Vec<u64>>>()?.into_iter().max()

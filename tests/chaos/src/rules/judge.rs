@@ -1,47 +1,48 @@
-//! Whether rules held. Each change of the book bans something of its own, and lets pass again what the change before it has banned. So a
-//! refusal shows that the book has reached a place, and nothing may pass there from then on, whoever leads and whatever the time is.
+//! Checks that policy changes were enforced. Each change bans something new, and lifts the previous ban. So a refusal
+//! shows that the policy has reached a conversation. From then on nothing banned may pass there, whichever node leads
+//! and whatever its clock says.
 
 use std::collections::BTreeMap;
 
-/// How soon all leaders go by a book that was acked, in nanoseconds, where they hear of it.
+/// The time in which all reachable leaders must enforce an acked policy, in nanoseconds.
 const SOON: u64 = 1_000_000_000;
 
-/// A change of the book. Times are the histories'.
+/// A policy change. Times are on the clock of the histories.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Change {
-    /// When the second operator's yes was sent.
+    /// When the second operator's approval was sent.
     pub(super) begun: u64,
-    /// When it was acked; [`NEVER`] while it is not.
+    /// When the approval was acked, or [`NEVER`] until then.
     pub(super) acked: u64,
 }
 
 pub(super) const NEVER: u64 = u64::MAX;
 
-/// Somebody tried what a change bans.
+/// An attempt to do what a change bans.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Try {
-    /// The number of the change.
+    /// The index of the change.
     pub(super) ban: usize,
-    /// Where: a room, or a talk.
+    /// Identifies the room or DM.
     pub(super) place: usize,
     pub(super) begun: u64,
     pub(super) ended: u64,
-    /// Whether it got a seq; else it was refused as forbidden.
+    /// Whether the message was committed. Otherwise the policy refused it.
     pub(super) passed: bool,
 }
 
-/// What became of all tries.
+/// The result of checking all attempts.
 #[derive(Debug, Default)]
 pub(super) struct Found {
-    /// What must not have happened.
     pub(super) wrong: Vec<String>,
-    /// Tries that had to have a certain answer since a change was acked a second before.
+    /// The number of attempts whose outcome was determined by a change acked at least a second earlier.
     pub(super) in_time: usize,
-    /// How long after the ack something still passed, at most, faults included; in nanoseconds.
+    /// The longest time after a ban's ack at which an attempt still passed, in nanoseconds. It includes times with
+    /// faults.
     pub(super) latest: u64,
 }
 
-/// Judges all. `calm`: whether no fault was at work between two times.
+/// Checks all attempts. `undisturbed` returns whether no fault was active between two times.
 pub(super) fn judge(changes: &[Change], tries: &[Try], calm: impl Fn(u64, u64) -> bool) -> Found {
     let mut places: BTreeMap<(usize, usize), Vec<Try>> = BTreeMap::new();
     tries.iter().for_each(|one| places.entry((one.ban, one.place)).or_default().push(*one));
@@ -50,11 +51,11 @@ pub(super) fn judge(changes: &[Change], tries: &[Try], calm: impl Fn(u64, u64) -
     for ((ban, place), tries) in places {
         let (banned, allowed) = (change(ban), change(ban + 1));
         let first = |tries: &mut dyn Iterator<Item = &Try>| tries.map(|one| one.ended).min().unwrap_or(NEVER);
-        // From here on the place has heard of the ban, and from there on of its end.
+        // The times by which this conversation had seen the ban, and then the end of the ban.
         let heard = first(&mut tries.iter().filter(|one| !one.passed));
         let over = first(&mut tries.iter().filter(|one| one.passed && one.begun > heard));
         for one in tries {
-            // Nobody had asked for the next change yet.
+            // The next change had not been approved yet.
             let still = one.ended <= allowed.begun;
             let since = |change: Change| {
                 let due = change.acked.saturating_add(SOON) <= one.begun && calm(change.acked, one.ended);
@@ -85,10 +86,10 @@ mod tests {
 
     const S: u64 = 1_000_000_000;
 
-    /// The first ban is asked for at 10 s and acked at 11 s, the second 10 s later.
+    /// The first ban is approved at 10 s and acked at 11 s. The second follows 10 s later.
     const CHANGES: [Change; 2] = [Change { begun: 10 * S, acked: 11 * S }, Change { begun: 20 * S, acked: 21 * S }];
 
-    /// Tries of what the first one bans: begin and end in tenths of a second, and whether they passed.
+    /// Checks attempts against the first ban, given as start and end in tenths of a second, and whether they passed.
     fn found(tries: &[(u64, u64, bool)], calm: bool) -> Found {
         let one = |(begun, ended, passed): &(u64, u64, bool)| Try {
             ban: 0,
@@ -105,27 +106,27 @@ mod tests {
     }
 
     #[test]
-    fn what_the_books_say_is_no_violation() {
+    fn outcomes_that_match_the_policy_are_accepted() {
         let all =
             [(5, 6, true), (101, 102, false), (99, 125, true), (130, 131, false), (205, 206, true), (230, 231, true)];
         let found = found(&all, true);
         assert!(found.wrong.is_empty(), "{:?}", found.wrong);
         assert_eq!(found.in_time, 2);
-        assert!(wrong(&[(115, 116, true), (215, 216, false)], true).is_empty(), "leaders have a second to hear of it");
-        assert!(wrong(&[(190, 201, true), (190, 201, false)], true).is_empty(), "who knows when it was judged?");
+        assert!(wrong(&[(115, 116, true), (215, 216, false)], true).is_empty(), "leaders have a second to apply a change");
+        assert!(wrong(&[(190, 201, true), (190, 201, false)], true).is_empty(), "an attempt that overlaps a change may go either way");
     }
 
     #[test]
-    fn what_passes_though_it_is_banned_is_found() {
+    fn banned_message_that_passes_is_a_violation() {
         assert_eq!(wrong(&[(120, 121, true)], true).len(), 1);
         let excused = found(&[(130, 131, true)], false);
-        assert!(excused.wrong.is_empty() && excused.latest == 2 * S, "its leader may have heard of nothing");
+        assert!(excused.wrong.is_empty() && excused.latest == 2 * S, "a fault may have kept the change from the leader");
         let again = wrong(&[(105, 106, false), (107, 108, true)], false);
         assert!(again.len() == 1 && again[0].contains("after it had been refused"), "no fault excuses it: {again:?}");
     }
 
     #[test]
-    fn what_is_refused_though_it_is_allowed_is_found() {
+    fn allowed_message_that_is_refused_is_a_violation() {
         for (tries, why) in [
             (&[(5, 6, false)][..], "before anybody banned it"),
             (&[(105, 106, false), (202, 203, true), (204, 205, false)], "after it had passed there again"),
@@ -138,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn places_and_bans_are_judged_each_by_itself() {
+    fn conversations_and_bans_are_checked_independently() {
         let one = |ban, place, begun: u64, passed| Try { ban, place, begun: begun * S, ended: begun * S + 1, passed };
         let tries = [one(0, 0, 12, false), one(0, 1, 13, true), one(1, 0, 14, true), one(2, 0, 99, true)];
         assert!(judge(&CHANGES, &tries, |_, _| false).wrong.is_empty());

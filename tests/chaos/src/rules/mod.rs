@@ -1,5 +1,5 @@
-//! The rule book under faults. Two operators change it again and again; each book keeps the writers apart from somebody else, by a wall, and
-//! bans another word. The writers try what is banned, what was, and what is going to be.
+//! The policy workload. Two operators change the policy repeatedly. Each version puts an information barrier between
+//! the writers and a different user, and bans a different word. The writers try past, current and future bans.
 
 mod judge;
 mod operators;
@@ -20,36 +20,37 @@ use crate::rig::Rig;
 use judge::{Change, Try, judge};
 
 const WRITERS: usize = 2;
-/// For so long they go on once all is healed: whoever leads then must go by the newest book within a second.
+/// How long the workload continues after all faults are repaired. Every leader must then enforce a new policy within a
+/// second.
 const AFTERWARDS: Duration = Duration::from_secs(7);
-/// How long what is under way may take to end: longer than anybody insists.
+/// The time allowed for work in progress to finish. It is longer than all retry timeouts.
 const ENDS: Duration = Duration::from_secs(90);
-/// Of what is wrong so much is told.
+/// The maximum number of violations that are reported individually.
 const TOLD: usize = 10;
 
-/// Everybody who changes rules or tries them.
+/// The running operators and writers.
 pub(crate) struct Rules {
     seen: Arc<Seen>,
     tasks: Vec<JoinHandle<Result<()>>>,
 }
 
-/// What they have seen, and tell each other.
+/// The state that the operators and writers share.
 #[derive(Default)]
 struct Seen {
-    /// Nothing more is begun.
+    /// Tells all tasks to stop.
     enough: AtomicBool,
     told: Mutex<Told>,
 }
 
 #[derive(Default)]
 struct Told {
-    /// Whom each change keeps apart from the writers, by its number; the next one's is there before it.
+    /// For each change, the user that it separates from the writers. The entry is added before the change is made.
     apart: Vec<String>,
     changes: Vec<Change>,
     tries: Vec<Try>,
-    /// Sends that were refused as forbidden.
+    /// The number of sends that the policy refused.
     forbidden: u64,
-    /// Other refusals: there is no reason for any.
+    /// Refusals for other reasons, none of which is expected.
     odd: Vec<String>,
 }
 
@@ -63,13 +64,13 @@ impl Seen {
     }
 }
 
-/// The word that a change bans.
+/// Returns the word that a change bans.
 fn word(change: usize) -> String {
     format!("heron{change}")
 }
 
 impl Rules {
-    /// Starts them; the writers write to these rooms, too.
+    /// Starts the operators and writers. The writers join `rooms`.
     pub(crate) fn start(rig: &Rig, rooms: &Arc<Vec<String>>) -> Result<Self> {
         let (seen, clock) = (Arc::new(Seen::default()), rig.journal.clock());
         let writers = (0..WRITERS).map(|number| rig.issuer.token(&format!("writer{number}"), &[]));
@@ -80,7 +81,7 @@ impl Rules {
             Ok(client.person())
         };
         let people = rig.block_on(try_join_all(writers.iter().map(enter)));
-        let people = people.context("letting those in who try the rules")?;
+        let people = people.context("adding the writers to the rooms")?;
         let runtime = &rig.operator.runtime;
         let mut tasks = vec![];
         for (number, token) in writers.into_iter().enumerate() {
@@ -94,13 +95,14 @@ impl Rules {
         Ok(Self { seen, tasks })
     }
 
-    /// Ends all, a while after the faults were healed, and says what was wrong. How many sends were refused, as they had to be.
+    /// Stops the workload a while after the faults were repaired, and reports violations. Returns the number of
+    /// expected refusals.
     pub(crate) fn finish(self, rig: &Rig, healed: Instant) -> Result<u64> {
         rig.linger(AFTERWARDS.saturating_sub(healed.elapsed()));
         self.seen.enough.store(true, Ordering::SeqCst);
         rig.block_on(async {
             for task in self.tasks {
-                tokio::time::timeout(ENDS, task).await.context("who changes or tries rules does not end")???;
+                tokio::time::timeout(ENDS, task).await.context("a task of the policy workload does not finish")???;
             }
             Ok(())
         })?;

@@ -1,4 +1,4 @@
-//! Two operators, as the product asks for: one proposes a book, the other says yes.
+//! The two operators that a policy change requires: one proposes it, and the other approves it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,26 +12,26 @@ use super::{Seen, word};
 use crate::journal::RunClock;
 use crate::load::connect;
 
-/// How long a book is in force before the next one is proposed.
+/// How long a policy is active before the next one is proposed.
 const HOLDS: Duration = Duration::from_secs(2);
-/// Between two looks whether it is enough, and between two tries.
+/// The interval between checks of the stop flag, and between retries.
 const GLANCE: Duration = Duration::from_millis(100);
 
 pub(super) struct Operators {
     pub(super) issuer: Arc<Issuer>,
-    /// Ids of the writers.
+    /// The user ids of the writers.
     pub(super) writers: Vec<String>,
     pub(super) clock: RunClock,
     pub(super) seen: Arc<Seen>,
 }
 
 impl Operators {
-    /// Changes the book until it is enough.
+    /// Changes the policy until asked to stop.
     pub(super) async fn run(self) -> Result<()> {
         let mut author = Person::new(self.issuer.token("author", &["operator"])?);
         let mut second = Person::new(self.issuer.token("second", &["operator"])?);
         for change in 0.. {
-            // Each change has somebody of its own, who was never kept apart before.
+            // Each change uses a new user, who was never behind a barrier before.
             let token = self.issuer.token(&format!("other{change}"), &[])?;
             let other = Person::new(token).session().await?.person();
             self.seen.told().apart.push(other.clone());
@@ -43,18 +43,18 @@ impl Operators {
             }
             let book = &book(change, &self.writers, &other);
             let propose = |client: Client| async move { client.propose_policy(book).await };
-            let act = author.insist(propose).await.context("proposing a rule book")?;
+            let act = author.insist(propose).await.context("proposing a policy")?;
             let (act, begun) = (&act.id, self.clock.now());
             self.seen.told().changes.push(Change { begun, acked: NEVER });
             let confirm = |client: Client| async move { client.confirm_act(act).await };
-            second.insist(confirm).await.context("confirming a rule book")?;
+            second.insist(confirm).await.context("approving a policy")?;
             self.seen.told().changes[change].acked = self.clock.now();
         }
         Ok(())
     }
 }
 
-/// Somebody with a session, made anew when it is lost.
+/// A user whose session reconnects when it is lost.
 struct Person {
     token: String,
     client: Option<Client>,
@@ -74,7 +74,8 @@ impl Person {
         Ok(self.client.as_ref().expect("it was just made"))
     }
 
-    /// Says it with one request id until the outcome is known. Whoever waits for the end of this does not wait for ever.
+    /// Retries a call with the same request id until its outcome is known. It has no timeout, since
+    /// [`Rules::finish`](super::Rules::finish) has one.
     async fn insist<T, F>(&mut self, say: impl Fn(Client) -> F) -> Result<T, ClientError>
     where
         F: Future<Output = Result<T, ClientError>>,
@@ -95,7 +96,7 @@ impl Person {
     }
 }
 
-/// The book of a change.
+/// Returns the policy file for a change.
 fn book(change: usize, writers: &[String], other: &str) -> String {
     format!(
         r#"[segments.writers]

@@ -1,4 +1,4 @@
-//! A person who tries what rules ban: words in rooms, and talks with whom a wall keeps apart.
+//! A user who tries what the policy bans: words in rooms, and DMs across an information barrier.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,15 +16,15 @@ use super::judge::Try;
 use super::{Seen, word};
 use crate::load::{Diary, Outcome, connect};
 
-/// Between two tries.
+/// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(60);
-/// How long one insists.
+/// How long a message is retried.
 const PATIENCE: Duration = Duration::from_secs(20);
-/// One of so many tries is a talk.
+/// One in this many attempts is a DM.
 const TALKS: u32 = 4;
-/// A person opens so many new talks a day: in runs of more than half an hour only words are tried from there on.
+/// A user's daily limit of new conversations. Runs reach it after about half an hour, and then try only words.
 const NEW_TALKS: usize = 1_000;
-/// How whoever is refused by the book is told so. Of people whom one must not know nothing is told.
+/// The error reasons of a policy refusal. A user that the caller must not know about is reported as unknown.
 const FORBIDDEN: [&str; 3] = ["CONTENT_REFUSED", "KEPT_APART", "PERSON_UNKNOWN"];
 
 pub(super) struct Writer {
@@ -35,7 +35,7 @@ pub(super) struct Writer {
     pub(super) diary: Diary,
 }
 
-/// What is tried next.
+/// The next attempt.
 struct Next {
     ban: usize,
     place: usize,
@@ -45,12 +45,12 @@ struct Next {
 
 enum Aim {
     Room(String),
-    /// The direct talk with a person, opened first: a wall that has fallen lets it go on when one of the two does that.
+    /// The DM with a user. It is opened first, because after a barrier is lifted one of the two users must reopen it.
     Talk(String),
 }
 
 impl Writer {
-    /// Tries until it is enough, and all outcomes are known or given up.
+    /// Makes attempts until asked to stop, and then waits until each has an outcome or has timed out.
     pub(super) async fn run(self) -> Result<()> {
         let mut dice = StdRng::seed_from_u64(self.number as u64);
         let mut client = connect(&self.token, self.number).await?;
@@ -69,7 +69,7 @@ impl Writer {
             if client.ended().is_some() {
                 client = connect(&self.token, count).await?;
             }
-            // A place whose shard is away must not keep it from the others.
+            // Allow one attempt per conversation, so that an unavailable shard does not block the others.
             if let Some(next) = self.draw(count, &mut dice).filter(|next| busy.insert(next.place)) {
                 under_way.push(self.try_it(client.clone(), next));
             }
@@ -81,7 +81,7 @@ impl Writer {
         self.diary.finish()
     }
 
-    /// Something that is banned, was, or will be next.
+    /// Chooses an attempt against the previous, current or next ban.
     fn draw(&self, count: usize, dice: &mut StdRng) -> Option<Next> {
         let told = self.seen.told();
         let newest = told.changes.len().checked_sub(1)?;
@@ -112,7 +112,7 @@ impl Writer {
         Ok((next, begun, said))
     }
 
-    /// Keeps what a try came to; its place.
+    /// Records the outcome of an attempt, and returns its conversation.
     fn note(&self, done: Result<(Next, u64, Outcome)>) -> Result<usize> {
         let (Next { ban, place, text, .. }, begun, said) = done?;
         let (ended, mut told) = (self.diary.now(), self.seen.told());
@@ -122,7 +122,7 @@ impl Writer {
                 told.tries.push(Try { ban, place, begun, ended, passed: false });
             }
             Outcome::Refused(why) => told.odd.push(format!("{text:?} was refused for another reason: {why}")),
-            // Nothing follows from it.
+            // An unknown outcome proves nothing.
             Outcome::Unknown => {}
         }
         Ok(place)
