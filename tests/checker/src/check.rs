@@ -1,4 +1,4 @@
-//! All checks over all histories of a run.
+//! Runs all checks on the histories of a run.
 
 use std::path::PathBuf;
 
@@ -11,7 +11,7 @@ use crate::report::Report;
 use crate::rooms::Rooms;
 use crate::{clients, followers, nodes, order};
 
-/// What was checked, and what was found.
+/// The totals of a check, and the violations that it found.
 #[derive(Debug, Default, Clone)]
 pub struct Summary {
     /// Sends that were acked.
@@ -26,11 +26,10 @@ pub struct Summary {
     pub resent: u64,
     /// Entries in rooms.
     pub entries: u64,
-    /// Events that subscribers were handed out.
+    /// Events that subscribers received.
     pub events: u64,
     /// Replicas of shards.
     pub replicas: u64,
-    /// What is wrong.
     pub report: Report,
 }
 
@@ -42,10 +41,10 @@ impl Summary {
     }
 }
 
-/// Checks the histories in `paths`, files or directories of `.history` files, in `parts` passes.
+/// Checks the histories in `paths`, which are files or directories of `.history` files, in `parts` passes.
 ///
 /// # Errors
-/// When a history cannot be read: nothing is known then.
+/// Fails if a history cannot be read.
 pub fn check_files(paths: &[PathBuf], parts: u32) -> Result<Summary> {
     ensure!(parts > 0, "there must be at least one part");
     let histories = open(paths)?;

@@ -1,4 +1,4 @@
-//! What the senders were told, against the rooms.
+//! Compares the outcomes that the senders saw with the entries of the rooms.
 
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
@@ -13,11 +13,11 @@ use crate::provisional::{self, Resend};
 use crate::report::{Report, Violation};
 use crate::rooms::{NEVER, NOBODY, Rooms};
 
-/// How far an entry's time may be from the time at which its send was under way. Nodes may lead a shard whose clocks
-/// are off by less.
+/// The maximum distance between an entry's time and the period of its send, in nanoseconds. A node whose clock is off
+/// by less may still lead a shard.
 const NEAR: u64 = 60_000_000_000;
 
-/// A send whose outcome is open.
+/// A send that is not matched with an entry yet.
 struct Sent {
     room: u128,
     digest: u64,
@@ -25,17 +25,17 @@ struct Sent {
     client: u32,
 }
 
-/// What remains to be settled once all senders are read.
+/// The sends that are left to match after all senders are read.
 #[derive(Default)]
 struct Open {
-    /// Request id to a send that may be in the record, or not.
+    /// Sends with an unknown outcome, by request id. They may or may not be in the audit log.
     unknown: HashMap<u128, Sent>,
     refused: HashSet<u128>,
-    /// Request id to the place where it was acked, and is not.
+    /// The room and seq of each acked send that is not at that position, by request id.
     missing: HashMap<u128, (u128, u64)>,
 }
 
-/// How many sends had which outcome.
+/// The number of sends with each outcome.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Outcomes {
     pub(crate) acked: u64,
@@ -45,7 +45,7 @@ pub(crate) struct Outcomes {
     pub(crate) resent: u64,
 }
 
-/// Reads all senders, and claims the entries that they made.
+/// Reads all senders' histories, and matches their sends with entries.
 pub(crate) fn read(
     histories: &[History],
     offices: &Offices,
@@ -137,7 +137,7 @@ fn read_one(
     Ok(resends)
 }
 
-/// An acked send must be where it was said to be, and nobody else's.
+/// Matches an acked send with the entry at its seq, which no other send may have claimed.
 fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, open: &mut Open, report: &mut Report) {
     let room = sent.room;
     match rooms.at(room, seq) {
@@ -161,7 +161,7 @@ fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, open: &mut
     }
 }
 
-/// Finds whose the entries are that nobody has claimed, and what became of the sends that are not where they should be.
+/// Matches the unclaimed entries with the remaining sends, and reports the sends that are lost or misplaced.
 fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
     let unclaimed: Vec<(u128, u64, u128)> = rooms.unclaimed().collect();
     let mut strays = vec![];
@@ -196,7 +196,7 @@ fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
     strayed(&strays, &taken, rooms, report);
 }
 
-/// Entries that belong to no open send: a second copy of one that has its place, or nobody's.
+/// Reports entries that match no remaining send, as either duplicates or phantoms.
 fn strayed(strays: &[(u128, u64, u128)], taken: &HashSet<u128>, rooms: &Rooms, report: &mut Report) {
     let wanted: HashSet<u128> = strays.iter().map(|(_, _, op)| *op).collect();
     let claimed = rooms.rooms.values().flat_map(|room| &room.entries).filter(|entry| entry.client != NOBODY);

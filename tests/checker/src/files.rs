@@ -1,4 +1,4 @@
-//! Reading histories line by line.
+//! Reads histories line by line.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader};
@@ -9,14 +9,14 @@ use serde::Deserialize;
 
 use crate::format::{Kind, Title, VERSION};
 
-/// A history.
+/// A history file.
 #[derive(Debug, Clone)]
 pub(crate) struct History {
     pub(crate) path: PathBuf,
     pub(crate) title: Title,
 }
 
-/// All histories of a run: `paths`, and the files ending in `.history` in those that are directories.
+/// Opens the histories in `paths`. For a directory, these are its `.history` files.
 pub(crate) fn open(paths: &[PathBuf]) -> Result<Vec<History>> {
     let mut files = vec![];
     for path in paths {
@@ -49,7 +49,7 @@ fn reader(path: &Path) -> Result<BufReader<File>> {
     Ok(BufReader::with_capacity(1 << 20, file))
 }
 
-/// Those of one kind.
+/// Returns the histories of one kind.
 pub(crate) fn of_kind(histories: &[History], kind: Kind) -> impl Iterator<Item = &History> {
     histories.iter().filter(move |history| history.title.kind == kind)
 }
@@ -74,7 +74,7 @@ impl History {
     }
 }
 
-/// A line as what it should be.
+/// Parses a line of a history.
 pub(crate) fn parse<'a, T: Deserialize<'a>>(line: &'a str) -> Result<T> {
     serde_json::from_str(line).context("not a line of this kind of history")
 }

@@ -1,4 +1,4 @@
-//! What the subscribers were handed out: each a run of the room's log without gaps, doubles and changes, over all its visits.
+//! Checks that each subscriber received every room's entries without gaps, duplicates or changes, across reconnects.
 
 use std::collections::HashMap;
 
@@ -10,7 +10,7 @@ use crate::ids::{digest, hex_id};
 use crate::report::{Report, Violation};
 use crate::rooms::Rooms;
 
-/// Reads all subscribers; how many events they got.
+/// Checks all subscribers' histories, and returns the number of events.
 pub(crate) fn read(histories: &[History], rooms: &mut Rooms, report: &mut Report) -> Result<u64> {
     let mut events = 0;
     for history in of_kind(histories, Kind::Follower) {
@@ -23,7 +23,7 @@ pub(crate) fn read(histories: &[History], rooms: &mut Rooms, report: &mut Report
 
 struct Stream<'a> {
     name: &'a str,
-    /// Room to the last seq.
+    /// The last seq received, by room.
     cursors: HashMap<u128, u64>,
     rooms: &'a mut Rooms,
     report: &'a mut Report,

@@ -1,17 +1,17 @@
-//! Histories, version 1: one JSON object a line.
+//! The history format, version 1: one JSON object per line.
 //!
-//! The first line of every file is its [`Title`]; all others are of the type that its kind says:
+//! The first line of every file is its [`Title`]. The file's kind determines the type of the other lines:
 //!
-//! | kind | lines | written by |
+//! | kind | lines | content |
 //! |---|---|---|
-//! | `client` | [`Client`] | one sender: the begin and the outcome of each of its sends |
-//! | `follower` | [`Follower`] | one subscriber: what it was handed out |
-//! | `node` | [`Node`] | the dump of a node's data: its records, entry by entry |
-//! | `cluster` | [`Cluster`] | the placement when the nodes were stopped, the time of day, and the cuts |
+//! | `client` | [`Client`] | the start and the outcome of each send of one sender |
+//! | `follower` | [`Follower`] | the events that one subscriber received |
+//! | `node` | [`Node`] | the audit logs of one node, entry by entry |
+//! | `cluster` | [`Cluster`] | the final placement, the wall-clock time, and the network partitions |
 //!
-//! Ids are 32 hexadecimal digits in lower case, bytes are hexadecimal. Times are nanoseconds of one monotonic clock that all
-//! clients of a run share. A file that ends in the middle of a line, or before its `end` where it has one, is an error: what
-//! cannot be read is not taken for good.
+//! Ids are 32 lower-case hexadecimal digits, and bytes are hexadecimal. Times are nanoseconds on a monotonic clock that
+//! all clients of a run share. A file that ends in the middle of a line, or before its required `end` line, is an
+//! error, so that unreadable input never passes the check.
 
 use serde::{Deserialize, Serialize};
 
@@ -23,13 +23,13 @@ pub const VERSION: u32 = 1;
 pub struct Title {
     /// [`VERSION`].
     pub hansard_history: u32,
-    /// What the other lines are.
+    /// Determines the type of the other lines.
     pub kind: Kind,
-    /// Who wrote it, such as `client3` or `node1`; unique within its kind.
+    /// The writer's name, such as `client3` or `node1`. It is unique within its kind.
     pub name: String,
 }
 
-/// What a file holds.
+/// The kind of a history file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
@@ -47,34 +47,34 @@ pub enum Kind {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Client<'a> {
-    /// The send begins.
+    /// The start of a send.
     Invoke {
         /// The request id.
         op: &'a str,
         /// The room's id.
         room: &'a str,
-        /// What is said.
+        /// The message text.
         #[serde(borrow)]
         text: std::borrow::Cow<'a, str>,
-        /// When.
+        /// When the send started.
         at: u64,
     },
-    /// It is committed, and the ack is final.
+    /// The send is committed, and the ack is final.
     Ack {
         /// The request id.
         op: &'a str,
         /// The seq in the room.
         seq: u64,
-        /// When the answer came.
+        /// When the response arrived.
         at: u64,
     },
-    /// It is committed without an off-site copy. It must stay at this seq unless a `resent` line follows.
+    /// The send is committed without an off-site copy. It must stay at this seq unless a `resent` line follows.
     Provisional {
         /// The request id.
         op: &'a str,
         /// The seq in the room.
         seq: u64,
-        /// When the answer came.
+        /// When the response arrived.
         at: u64,
     },
     /// A failover lost a provisional message, and the sender's client has sent it again.
@@ -83,19 +83,19 @@ pub enum Client<'a> {
         op: &'a str,
         /// The new seq.
         seq: u64,
-        /// When the answer came.
+        /// When the response arrived.
         at: u64,
         /// Whether the new ack is provisional too.
         provisional: bool,
     },
-    /// It was not done and never will be.
+    /// The send was refused, and will never be committed.
     Refused {
         /// The request id.
         op: &'a str,
         /// The reason, a constant such as `ROOM_UNKNOWN`.
         why: &'a str,
     },
-    /// The sender gave up: it may be done, now or later, or not.
+    /// The sender gave up. The send may be committed now, later or never.
     Unknown {
         /// The request id.
         op: &'a str,
@@ -106,51 +106,52 @@ pub enum Client<'a> {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Follower<'a> {
-    /// It follows a room from right after a seq; what comes next in the room is seq `after + 1`. Whoever comes back goes on after the
-    /// last seq that it had, or was told to be missing.
+    /// The start of a subscription, whose next event must have the seq `after + 1`. After a reconnect, `after` must be
+    /// the last seq that was received or reported missing.
     Start {
         /// The room's id.
         room: &'a str,
-        /// The seq.
+        /// The subscriber's cursor.
         after: u64,
     },
-    /// An entry.
+    /// A received entry.
     Event {
         /// The room's id.
         room: &'a str,
-        /// The seq.
+        /// The entry's seq.
         seq: u64,
         /// The text, empty where the entry has none.
         #[serde(borrow)]
         text: std::borrow::Cow<'a, str>,
     },
-    /// Seqs that were withheld, or that were missing.
+    /// A range of seqs that were withheld or missing.
     Missing {
         /// The room's id.
         room: &'a str,
-        /// The first.
+        /// The first seq of the range.
         from: u64,
-        /// The last.
+        /// The last seq of the range.
         to: u64,
     },
-    /// It has stayed to the end: the last entry of the room has this seq.
+    /// The subscriber has reached the end of the room.
     End {
         /// The room's id.
         room: &'a str,
-        /// The seq.
+        /// The seq of the room's last entry.
         seq: u64,
     },
 }
 
-/// A line of a node's dump: a record's head, then all its entries by index; after the last record, the end.
+/// A line of a node's dump. Each audit log has a head, followed by its entries in index order. An `end` line comes
+/// last.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Node<'a> {
-    /// The head of a shard's record, as the node keeps it.
+    /// The head of a shard's audit log, as stored by the node.
     Shard {
         /// The shard's id; all zeros for `meta`.
         id: &'a str,
-        /// Entries.
+        /// The number of entries.
         size: u64,
         /// The RFC 6962 root.
         root: &'a str,
@@ -161,65 +162,65 @@ pub enum Node<'a> {
         header: &'a str,
         /// The salt of the commitment.
         salt: &'a str,
-        /// The content, canonical and in the clear: `(field u8, length varint, UTF-8)*`.
+        /// The unencrypted canonical content: `(field u8, length varint, UTF-8)*`.
         content: &'a str,
     },
-    /// An entry whose content is gone.
+    /// An entry whose content is erased.
     Erased {
         /// The canonical header.
         header: &'a str,
-        /// The commitment.
+        /// The salted hash of the erased content.
         commitment: &'a str,
     },
-    /// The dump is whole.
+    /// The end of a complete dump.
     End {
-        /// Records in it.
+        /// The number of audit logs in the dump.
         shards: u64,
     },
 }
 
-/// A line of what is known of the cluster as a whole.
+/// A fact about the cluster as a whole.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Cluster<'a> {
-    /// A shard and who must have it.
+    /// A shard, and the nodes that must have it.
     Shard {
         /// The shard's id.
         id: &'a str,
-        /// Names of node histories: its voters, and its observers, which must have the same.
+        /// The names of the node histories of its voters and observers, whose replicas must be equal.
         #[serde(borrow)]
         voters: Vec<&'a str>,
-        /// Entries that all of them had when they were compared. One that is stopped later may have more: refusals that were
-        /// counted are recorded when a shard's leader changes.
+        /// The number of entries that all replicas had when they were compared. A replica that stopped later may have
+        /// more, because counted refusals are written when a shard's leader changes.
         entries: u64,
     },
-    /// The office in which a shard was at home, until the end or until that burnt.
+    /// A shard's home office, until the end of the run or the office's destruction.
     Home {
         /// The shard's id.
         shard: &'a str,
-        /// The office.
+        /// The office's site.
         site: &'a str,
-        /// Its lease, in seconds.
+        /// The office's lease, in seconds.
         alone_s: u64,
-        /// Whether its acks wait for a copy outside.
+        /// Whether acks wait for an off-site replica.
         beyond: bool,
     },
-    /// Nothing got to a site or from it, from before the one time until after the other.
+    /// A site was partitioned from all others for at least this period.
     Cut {
         /// The site.
         site: &'a str,
-        /// When it had begun.
+        /// A time at which the partition had already begun.
         from: u64,
-        /// When it was still so.
+        /// A time at which the partition had not yet ended.
         to: u64,
-        /// Then the site's machines were destroyed, and its shards rescued.
+        /// Whether the site's machines were then destroyed, and its shards failed over.
         burnt: bool,
     },
     /// The cluster was restored, so its rooms may skip seqs. No acked message may be missing.
     Restored,
-    /// The true time of day at a moment. Without it nothing is known of whether entries have the right time.
+    /// Relates the clients' clock to the true wall-clock time. Without this line, the times of entries are not checked.
     Clock {
-        /// The moment, on the clients' clock.
+        /// The time on the clients' clock.
         at: u64,
         /// Microseconds since 1970, UTC.
         unix_us: i64,

@@ -1,43 +1,43 @@
-//! The canonical header of a record entry, version 1, read anew from its description: version u8, kind u16, presence u16,
-//! shard 16 bytes, index u64, time i64, actor 16, request 16, policy u64, rule u16; then, if bit 0 is set, the room, 16 bytes,
-//! if bit 1 is, the seq, u64; if bit 2 is, a person, 16; and if bit 3 is, the target, u64.
-//! What follows is of no concern here. Integers are big-endian.
+//! An independent parser of the canonical audit log entry header, version 1. The fields are version u8, kind u16,
+//! presence u16, shard 16 bytes, index u64, time i64, actor 16, request 16, policy u64 and rule u16. Presence bits 0 to
+//! 3 then add the room (16), the seq (u64), a user (16) and the target (u64). Later fields are ignored. Integers are
+//! big-endian.
 
 use anyhow::{Context, Result, ensure};
 
-/// The number of the kind "message".
+/// The number of the entry kind `message`.
 const MESSAGE: u16 = 2;
-/// That of "room_restored": the room goes on at this seq, and its target is the last one that was kept.
+/// The entry kind `room_restored`. The room resumes at this entry's seq, and its target is the last seq that survived.
 pub(crate) const ROOM_RESTORED: u16 = 114;
-/// That of "office_alone".
+/// The entry kind `office_alone`, which starts an isolation.
 pub(crate) const OFFICE_ALONE: u16 = 145;
-/// That of "office_back".
+/// The entry kind `office_back`, which ends an isolation.
 pub(crate) const OFFICE_BACK: u16 = 146;
 
-/// What the checks need of a header.
+/// The header fields that the checks use.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Header {
-    /// Its number; 2 is a message.
+    /// The entry kind, such as 2 for a message.
     pub kind: u16,
-    /// The shard whose record it is in.
+    /// The shard whose audit log has the entry.
     pub shard: u128,
-    /// The place in it, from 0.
+    /// The position in that audit log, counted from 0.
     pub index: u64,
     /// Microseconds UTC.
     pub time_us: i64,
-    /// The client's id for the intent.
+    /// The client's request id.
     pub request: u128,
-    /// Room and seq, where it is an entry of a room.
+    /// The room and seq, if the entry belongs to a room.
     pub place: Option<(u128, u64)>,
-    /// The seq that such an entry is about.
+    /// The seq that such an entry refers to.
     pub target: Option<u64>,
 }
 
 impl Header {
-    /// Reads a header.
+    /// Parses a header.
     ///
     /// # Errors
-    /// When it is cut short, or of another version.
+    /// Fails if the header is truncated or has another version.
     pub fn read(mut bytes: &[u8]) -> Result<Self> {
         let from = &mut bytes;
         let [version] = take(from)?;
@@ -59,13 +59,13 @@ impl Header {
         Ok(Self { kind, shard, index, time_us, request, place, target })
     }
 
-    /// Whether it is something that a client sent.
+    /// Whether the entry is a message.
     pub fn is_message(&self) -> bool {
         self.kind == MESSAGE
     }
 }
 
-/// The text in a content: the value of its field 1; empty if it has none.
+/// Returns the text of an entry's content, which is field 1. It is empty if the field is missing.
 pub(crate) fn text(content: &[u8]) -> Result<&[u8]> {
     let Some((&field, mut rest)) = content.split_first() else { return Ok(&[]) };
     if field != 1 {
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_is_cut_short() {
+    fn truncated_or_unknown_header_is_rejected() {
         assert!(Header::read(&[1; 20]).is_err());
         assert!(Header::read(&[2; 200]).is_err());
     }

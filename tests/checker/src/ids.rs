@@ -1,18 +1,18 @@
-//! Ids as numbers, and short digests of texts.
+//! Parses ids, and computes short digests of texts.
 
 use anyhow::{Context, Result, ensure};
 use data_encoding::HEXLOWER;
 
-/// An id of 32 hexadecimal digits as a number.
+/// Parses an id of 32 hexadecimal digits.
 ///
 /// # Errors
-/// When the text is something else.
+/// Fails on any other text.
 pub fn hex_id(text: &str) -> Result<u128> {
     ensure!(text.len() == 32, "{text:?} is no id of 32 hexadecimal digits");
     u128::from_str_radix(text, 16).with_context(|| format!("{text:?} is no id of 32 hexadecimal digits"))
 }
 
-/// Bytes from hexadecimal digits into `out`, which is emptied first.
+/// Decodes hexadecimal digits, replacing the content of `out`.
 pub(crate) fn unhex(text: &str, out: &mut Vec<u8>) -> Result<()> {
     out.resize(HEXLOWER.decode_len(text.len()).context("an odd number of hexadecimal digits")?, 0);
     HEXLOWER
@@ -21,8 +21,7 @@ pub(crate) fn unhex(text: &str, out: &mut Vec<u8>) -> Result<()> {
     Ok(())
 }
 
-/// 64 bits that stand for a text (FNV-1a): texts are compared by them, so two texts that differ are taken for equal once in
-/// 2^64 pairs.
+/// Returns the 64-bit FNV-1a hash by which texts are compared. One in 2^64 pairs of different texts compares equal.
 pub fn digest(text: &[u8]) -> u64 {
     let step = |hash: u64, byte: &u8| (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3);
     text.iter().fold(0xcbf2_9ce4_8422_2325, step)

@@ -1,9 +1,9 @@
-//! Decides from histories alone whether a cluster kept its promises. Shares no code with the servers: formats, hashes and
-//! the tree are written anew from their descriptions.
+//! Checks a cluster's guarantees using only recorded histories. The checker shares no code with the servers: it
+//! implements the formats, hashes and Merkle tree from their descriptions.
 //!
-//! What it reads is described in [`format`]; what it checks, in [`Violation`]. Each file is read from front to back. Time is
-//! linear in the histories; memory is about [`BYTES_PER_ENTRY`] bytes per entry of the record, whatever the texts' length, and
-//! `parts` of a check divide it: each part looks at some of the rooms, and reads all files again.
+//! [`format`] describes the input, and [`Violation`] the checks. Each file is read sequentially, in linear time. Memory
+//! use is about [`BYTES_PER_ENTRY`] bytes per audit log entry, whatever the length of the texts. Splitting a check into
+//! `parts` divides the memory use: each part covers some of the rooms, and reads all files again.
 
 mod check;
 mod clients;

@@ -6,10 +6,10 @@ use std::process::ExitCode;
 use clap::Parser;
 use hansard_checker::{Violation, check_files};
 
-/// Decides from histories whether a cluster kept its promises.
+/// Checks a cluster's guarantees against recorded histories.
 #[derive(Parser)]
 struct Arguments {
-    /// Look at so many parts of the rooms one after the other: less memory, more reading.
+    /// Check the rooms in this many passes, which uses less memory but reads the files repeatedly.
     #[arg(long, default_value_t = 1)]
     parts: u32,
     /// Histories, or directories of them.

@@ -1,4 +1,5 @@
-//! The nodes' records: the first replica of each shard says what is in the rooms, the others must equal it leaf by leaf.
+//! Checks the nodes' audit logs. The first replica of each shard defines the content of its rooms, and the other
+//! replicas must equal it leaf by leaf.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -13,14 +14,14 @@ use crate::report::{Report, Violation};
 use crate::rooms::{Entry, NEVER, NOBODY, Rooms};
 use crate::tree::Tree;
 
-/// What all replicas so far had.
+/// The combined content of the replicas read so far.
 #[derive(Default)]
 pub(crate) struct Known {
-    /// Shard to the start of each leaf's hash, as far as the longest replica goes.
+    /// For each shard, the first 8 bytes of each leaf hash, up to the end of the longest replica.
     leaves: HashMap<u128, Vec<u64>>,
-    /// Shards whose rooms are known.
+    /// The shards whose rooms have been filled.
     rooms: BTreeSet<u128>,
-    /// Nodes and the shards that they have.
+    /// The node and shard of each replica.
     pub(crate) seen: BTreeSet<(String, u128)>,
 }
 
@@ -66,15 +67,15 @@ struct Replica<'a> {
     head: Head,
     size: u64,
     time_us: i64,
-    /// If this part looks at the shard's tree.
+    /// Set if the current part checks this shard's tree.
     tree: Option<Tree>,
-    /// What is beyond the replicas before it: all of it, if it is the shard's first.
+    /// The leaves that no earlier replica had. For the shard's first replica, these are all leaves.
     beyond: Vec<u64>,
     fills_rooms: bool,
     differs: bool,
-    /// It was restored or failed over, so its rooms may skip seqs.
+    /// Whether the shard was restored or failed over, so that its rooms may skip seqs.
     may_skip: bool,
-    /// The entries that come now were made while its office was alone.
+    /// Whether the current entries were written while the home office was isolated.
     alone: bool,
 }
 
@@ -131,7 +132,7 @@ impl<'a> Replica<'a> {
         Ok(())
     }
 
-    /// Puts an entry into its room.
+    /// Appends an entry to its room.
     fn fill(&self, leaf: &Leaf, rooms: &mut Rooms, report: &mut Report) {
         let header = &leaf.header;
         let Some((id, seq)) = header.place.filter(|(room, _)| rooms.cover(*room)) else { return };

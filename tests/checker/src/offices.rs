@@ -7,14 +7,14 @@ use crate::report::{Report, Violation};
 use crate::rooms::{Entry, NOBODY, Rooms};
 
 const SECOND: u64 = 1_000_000_000;
-/// An office that hears nothing goes alone after so long, or after a quarter of its lease if that is less.
+/// An office becomes isolated after this long without contact, or after a quarter of its lease if that is less.
 const SILENCE: u64 = 10 * SECOND;
-/// It counts from the last word that came over the line, which may be so much older than the cut.
+/// The silence is counted from the last message over the WAN link, which may precede the partition by this much.
 const LAST_WORD: u64 = 2 * SECOND;
-/// So long after a cut began, the record says that the office is alone.
+/// The audit log must mark the office as isolated this long after a partition began.
 const NOTICED: u64 = 20 * SECOND;
 
-/// Where a shard is at home, and what the company has set for that office.
+/// A shard's home office, with that office's settings.
 #[derive(Debug)]
 pub(crate) struct Home {
     pub(crate) site: String,
@@ -22,7 +22,7 @@ pub(crate) struct Home {
     pub(crate) beyond: bool,
 }
 
-/// A time in which nothing got to a site or from it.
+/// A period in which a site was partitioned from all others.
 #[derive(Debug)]
 pub(crate) struct Cut {
     pub(crate) site: String,
@@ -30,7 +30,7 @@ pub(crate) struct Cut {
     pub(crate) burnt: bool,
 }
 
-/// All homes, by their shards, and all cuts.
+/// The home office of each shard, and all partitions.
 #[derive(Debug, Default)]
 pub(crate) struct Offices {
     pub(crate) homes: BTreeMap<u128, Home>,
@@ -43,7 +43,7 @@ impl Offices {
         homes.flat_map(|home| self.cuts.iter().filter(|cut| cut.site == home.site).map(move |cut| (home, cut)))
     }
 
-    /// Whether a shard's home burnt, so that its rooms may skip seqs.
+    /// Whether a shard's home office was destroyed, so that its rooms may skip seqs.
     pub(crate) fn is_burnt(&self, shard: u128) -> bool {
         self.cuts_of(shard).any(|(_, cut)| cut.burnt)
     }
@@ -58,7 +58,7 @@ impl Offices {
         self.cuts_of(shard).any(|(home, cut)| cut.burnt && unpromised(home, cut))
     }
 
-    /// Checks what was both begun and acked during a cut of its room's home.
+    /// Checks the sends that both began and were acked while their room's home office was partitioned.
     pub(crate) fn check(&self, rooms: &Rooms, report: &mut Report) {
         for (id, room) in &rooms.rooms {
             for (home, cut) in self.cuts_of(room.shard) {

@@ -1,17 +1,16 @@
-//! Real time: what was acked before another send began is before it in the room. A client that waits for its ack before its
-//! next send thereby has its own order kept.
+//! Checks real-time order: a message that was acked before another send began comes first in the room. This also covers
+//! the order of a client that waits for each ack.
 
 use crate::report::{Report, Violation};
 use crate::rooms::{NEVER, NOBODY, Room, Rooms};
 
-/// Checks all rooms.
 pub(crate) fn check(rooms: &Rooms, report: &mut Report) {
     for (id, room) in &rooms.rooms {
         check_room(*id, room, report);
     }
 }
 
-/// From the last entry to the first: the earliest ack of those behind must not be before an entry's begin.
+/// Scans the room backwards. No later entry may have been acked before an entry's send began.
 fn check_room(id: u128, room: &Room, report: &mut Report) {
     let entries = &room.entries;
     let mut earliest = (NEVER, 0);

@@ -1,4 +1,4 @@
-//! Who must have which shard, and what time it was.
+//! Reads the `cluster` histories: which nodes must have each shard, and the true time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::offices::{Cut, Home, Offices};
 use crate::report::{Report, Violation};
 use crate::rooms::NEVER;
 
-/// The clients' clock beside the true time of day.
+/// Relates the clients' clock to the true wall-clock time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Clock {
     at: u64,
@@ -19,7 +19,7 @@ pub(crate) struct Clock {
 }
 
 impl Clock {
-    /// A time of day on the clients' clock, as near as that can say it.
+    /// Converts a wall-clock time to the clients' clock, clamped to that clock's range.
     pub(crate) fn moment(self, time_us: i64) -> u64 {
         let at = i128::from(self.at) + (i128::from(time_us) - i128::from(self.unix_us)) * 1_000;
         u64::try_from(at.clamp(0, i128::from(NEVER - 1))).unwrap_or_default()
@@ -32,11 +32,10 @@ pub(crate) struct Placement {
     shards: BTreeMap<u128, Place>,
     pub(crate) offices: Offices,
     pub(crate) is_restored: bool,
-    /// If it is known.
     pub(crate) clock: Option<Clock>,
 }
 
-/// Who must have a shard, and how much of it.
+/// The nodes that must have a shard, and their minimum number of entries.
 #[derive(Debug)]
 struct Place {
     voters: BTreeSet<String>,
@@ -68,12 +67,13 @@ impl Placement {
         Ok(placement)
     }
 
-    /// Whether a node's replica counts: it votes, or nothing is known of who does. Others may lag or be about to go.
+    /// Whether a node's replica is checked: the node is a voter, or the placement is unknown. Other replicas may lag or
+    /// be about to be removed.
     pub(crate) fn counts(&self, node: &str, shard: u128) -> bool {
         self.shards.is_empty() || self.shards.get(&shard).is_some_and(|place| place.voters.contains(node))
     }
 
-    /// Entries of a shard that every voter must have, if that is known; else all must have as many.
+    /// Returns the minimum number of entries of each voter, if known. Otherwise all voters must have the same number.
     pub(crate) fn entries(&self, shard: u128) -> Option<u64> {
         self.shards.get(&shard).map(|place| place.entries)
     }

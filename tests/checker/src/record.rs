@@ -1,4 +1,4 @@
-//! A node's dump as it is read: records, entry by entry, hashed anew.
+//! Parses the audit logs in a node's dump, and recomputes their hashes.
 
 use anyhow::{Result, bail, ensure};
 use hmac::{Hmac, Mac};
@@ -10,17 +10,17 @@ use crate::header::{self, Header};
 use crate::ids::{digest, hex_id, unhex};
 use crate::tree::{self, Hash};
 
-/// What a dump consists of.
+/// An element of a dump.
 pub(crate) enum Item {
-    /// A record begins.
+    /// The start of an audit log.
     Head(Head),
-    /// Its next entry.
+    /// The next entry of the current audit log.
     Leaf(Leaf),
-    /// The dump ends.
+    /// The end of the dump.
     End,
 }
 
-/// What the node says of a record.
+/// The size and root that the node reports for an audit log.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Head {
     pub(crate) shard: u128,
@@ -31,7 +31,7 @@ pub(crate) struct Head {
 /// An entry, not yet hashed.
 pub(crate) struct Leaf {
     pub(crate) header: Header,
-    /// Of the text.
+    /// The digest of the text.
     pub(crate) digest: u64,
     bytes: Vec<u8>,
     proof: Proof,
@@ -43,7 +43,7 @@ enum Proof {
 }
 
 impl Leaf {
-    /// Its hash in the tree.
+    /// Computes the leaf hash.
     pub(crate) fn hash(&self) -> Result<Hash> {
         let commitment: Hash = match &self.proof {
             Proof::Kept { salt, content } => {
@@ -69,7 +69,7 @@ pub(crate) fn read(history: &History, mut each: impl FnMut(Item) -> Result<()>) 
             Node::Entry { header, salt, content } => {
                 let (bytes, content) = (bytes(header)?, bytes(content)?);
                 let header = Header::read(&bytes)?;
-                // Only rooms have texts; elsewhere content has other forms.
+                // Only entries of rooms have texts. Other content has different formats.
                 let text = if header.place.is_some() { header::text(&content)? } else { b"" };
                 let digest = digest(text);
                 let proof = Proof::Kept { salt: self::bytes(salt)?, content };

@@ -1,39 +1,39 @@
-//! What is wrong, counted by kind, with the first examples of each.
+//! Counts violations by kind, and keeps the first examples of each.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Examples that are kept of each kind.
+/// The number of examples kept per kind.
 const EXAMPLES: usize = 5;
 
 /// Kinds of violations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Violation {
-    /// An acked send is not in the record.
+    /// An acked send is not in the audit log.
     Lost,
-    /// A send is in the record more than once.
+    /// A send is in the audit log more than once.
     Doubled,
-    /// An acked send is at another seq than was told, or an order that clients could see is not that of the record.
+    /// An acked send is not at the seq in its ack, or the audit log contradicts an order that clients observed.
     Reordered,
-    /// The record has a message that nobody sent, that says something else, or that was refused.
+    /// The audit log has a message that was never sent, has a different text, or was refused.
     Phantom,
-    /// Seqs of a room or indexes of a record are not 1, 2, 3 and so on, or times run backwards.
+    /// The seqs of a room or the indexes of an audit log are not consecutive, or times do not increase.
     Gap,
-    /// A subscriber missed something, or got it twice, changed, or out of order.
+    /// A subscriber missed an entry, or received it twice, changed or out of order.
     Stream,
     /// Two replicas of a shard differ, or one is missing.
     Replica,
-    /// A root is not that of the leaves.
+    /// A Merkle root does not match its leaves.
     Tree,
-    /// An entry's time is far from the time at which its send was under way.
+    /// An entry's time is far from the time of its send.
     Time,
-    /// An office that was cut off has committed what was sent after its lease.
+    /// An isolated office committed a message that was sent after its lease expired.
     Overstayed,
-    /// An office that was cut off has committed something, and its record does not say that it was alone.
+    /// An isolated office committed a message, but its audit log does not mark the isolation.
     Unmarked,
 }
 
-/// All that was found.
+/// The violations that were found.
 #[derive(Debug, Default, Clone)]
 pub struct Report {
     counts: BTreeMap<Violation, u64>,
@@ -41,7 +41,7 @@ pub struct Report {
 }
 
 impl Report {
-    /// Counts a violation; `what` is called only if it is to be kept.
+    /// Counts a violation. `describe` is called only if the violation is kept as an example.
     pub(crate) fn add(&mut self, violation: Violation, what: impl FnOnce() -> String) {
         let count = self.counts.entry(violation).or_default();
         *count += 1;
@@ -50,23 +50,23 @@ impl Report {
         }
     }
 
-    /// How many of a kind.
+    /// Returns the number of violations of one kind.
     pub fn count(&self, violation: Violation) -> u64 {
         self.counts.get(&violation).copied().unwrap_or(0)
     }
 
-    /// How many that are neither lost, doubled, reordered nor phantom messages.
+    /// Returns the number of violations other than lost, doubled, reordered and phantom messages.
     pub fn others(&self) -> u64 {
         use Violation::{Doubled, Lost, Phantom, Reordered};
         self.total() - [Lost, Doubled, Reordered, Phantom].map(|violation| self.count(violation)).iter().sum::<u64>()
     }
 
-    /// How many in all.
+    /// Returns the number of all violations.
     pub fn total(&self) -> u64 {
         self.counts.values().sum()
     }
 
-    /// The first ones of each kind.
+    /// Returns the first violations of each kind.
     pub fn examples(&self) -> &[(Violation, String)] {
         &self.examples
     }

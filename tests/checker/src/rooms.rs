@@ -1,16 +1,16 @@
-//! The rooms as the record has them, and what the clients know of each entry.
+//! The rooms according to the audit log, annotated with what the clients observed.
 
 use std::collections::HashMap;
 use std::ops::Range;
 
 use crate::placement::Clock;
 
-/// Memory per entry of the record that a part looks at: 48 in its room, 8 in its shard.
+/// The memory used per audit log entry that a part covers: 48 bytes in its room, and 8 in its shard.
 pub const BYTES_PER_ENTRY: usize = 56;
 
-/// No client has claimed the entry.
+/// The `client` of an entry that is not matched with a send.
 pub(crate) const NOBODY: u32 = u32::MAX;
-/// The sender never learned the outcome, so nothing can follow from when it did.
+/// An unknown time, such as the ack time of a send whose outcome never arrived.
 pub(crate) const NEVER: u64 = u64::MAX;
 
 /// An entry of a room.
@@ -18,32 +18,32 @@ pub(crate) const NEVER: u64 = u64::MAX;
 pub(crate) struct Entry {
     /// The request id.
     pub(crate) request: u128,
-    /// Of the text.
+    /// The digest of the text.
     pub(crate) digest: u64,
-    /// When its send began. Until a client claims it: when it was made, as the record says; [`NEVER`] if that means
-    /// nothing.
+    /// When its send began. Until a send is matched, this is the entry's own time, or [`NEVER`] if the clock is
+    /// unknown.
     pub(crate) invoked: u64,
-    /// When its sender learned of it.
+    /// When its sender received the ack.
     pub(crate) returned: u64,
-    /// Whose it is.
+    /// The index of its sender's history.
     pub(crate) client: u32,
-    /// Whether a client's send made it.
+    /// Whether the entry is a message.
     pub(crate) message: bool,
-    /// Whether the record says that its office was alone.
+    /// Whether the audit log marks the home office as isolated at this entry.
     pub(crate) alone: bool,
 }
 
-/// A room. An entry's seq is its place, counted from 1, and what was skipped before it.
+/// A room. An entry's seq is its position, counted from 1, plus the number of seqs skipped before it.
 #[derive(Debug, Default)]
 pub(crate) struct Room {
     pub(crate) shard: u128,
     pub(crate) entries: Vec<Entry>,
-    /// Seqs that rescues have skipped, ascending.
+    /// The ranges of seqs that forced failovers skipped, in ascending order.
     pub(crate) skips: Vec<Range<u64>>,
 }
 
 impl Room {
-    /// The seq of the entry at a place.
+    /// Returns the seq of the entry at an index.
     pub(crate) fn seq(&self, place: usize) -> u64 {
         let pass = |seq: u64, skip: &Range<u64>| {
             if seq >= skip.start { seq.saturating_add(skip.end - skip.start) } else { seq }
@@ -59,22 +59,22 @@ impl Room {
         usize::try_from(before.fold(seq, |seq, skip| seq.saturating_sub(skip.end - skip.start)).checked_sub(1)?).ok()
     }
 
-    /// The entry of the rescue that has skipped a seq.
+    /// Returns the entry of the forced failover that skipped a seq.
     pub(crate) fn rescue_of(&self, seq: u64) -> Option<&Entry> {
         self.entries.get(self.place(self.skips.iter().find(|skip| skip.contains(&seq))?.end)?)
     }
 
-    /// The last seq; 0 if there is none.
+    /// Returns the last seq, or 0 if the room is empty.
     pub(crate) fn head(&self) -> u64 {
         self.entries.len().checked_sub(1).map_or(0, |last| self.seq(last))
     }
 }
 
-/// All rooms of a part.
+/// The rooms that one part of a check covers.
 #[derive(Debug, Default)]
 pub(crate) struct Rooms {
     pub(crate) rooms: HashMap<u128, Room>,
-    /// What the record's times are on the clients' clock.
+    /// Converts the times of entries to the clients' clock.
     pub(crate) clock: Option<Clock>,
     part: u128,
     parts: u128,
@@ -85,30 +85,30 @@ impl Rooms {
         Self { rooms: HashMap::new(), clock, part: part.into(), parts: parts.into() }
     }
 
-    /// Whether the part looks at a room. Room ids are hashes: their remainders are even.
+    /// Whether this part covers a room. Room ids are hashes, so their remainders are evenly distributed.
     pub(crate) fn cover(&self, room: u128) -> bool {
         room % self.parts == self.part
     }
 
-    /// The entry at a seq.
+    /// Returns the entry at a seq.
     pub(crate) fn at(&mut self, room: u128, seq: u64) -> Option<&mut Entry> {
         let room = self.rooms.get_mut(&room)?;
         let place = room.place(seq)?;
         room.entries.get_mut(place)
     }
 
-    /// The last seq of a room; 0 if it has none.
+    /// Returns the last seq of a room, or 0 if it has none.
     pub(crate) fn head(&self, room: u128) -> u64 {
         self.rooms.get(&room).map_or(0, Room::head)
     }
 
-    /// Whether one rescue has skipped all these seqs of a room.
+    /// Whether a single forced failover skipped all of these seqs of a room.
     pub(crate) fn is_skipped(&self, room: u128, from: u64, to: u64) -> bool {
         let mut skips = self.rooms.get(&room).into_iter().flat_map(|room| &room.skips);
         skips.any(|skip| skip.contains(&from) && skip.contains(&to))
     }
 
-    /// Messages that no client has claimed: room, seq, request id.
+    /// Returns the room, seq and request id of each message that is not matched with a send.
     pub(crate) fn unclaimed(&self) -> impl Iterator<Item = (u128, u64, u128)> {
         self.rooms.iter().flat_map(|(id, room)| {
             let entries = room.entries.iter().enumerate();

@@ -1,11 +1,11 @@
-//! Merkle trees by RFC 6962, from the leaves' hashes.
+//! Computes RFC 6962 Merkle roots from leaf hashes.
 
 use sha2::{Digest, Sha256};
 
-/// A hash.
+/// A SHA-256 hash.
 pub type Hash = [u8; 32];
 
-/// A tree that grows: the roots of its complete subtrees, the widest first.
+/// An append-only tree, stored as the roots of its complete subtrees, widest first.
 #[derive(Debug, Default)]
 pub struct Tree {
     leaves: u64,
@@ -22,14 +22,14 @@ fn parent(left: &Hash, right: &Hash) -> Hash {
 }
 
 impl Tree {
-    /// How many leaves it has.
+    /// Returns the number of leaves.
     pub fn size(&self) -> u64 {
         self.leaves
     }
 
     /// Adds a leaf at the right.
     pub fn push(&mut self, mut hash: Hash) {
-        // Each complete subtree as wide as the new one joins with it, as in a binary counter.
+        // Merge with each complete subtree of equal width, like a carry in a binary counter.
         for _ in 0..self.leaves.trailing_ones() {
             if let Some(left) = self.roots.pop() {
                 hash = parent(&left, &hash);
@@ -39,7 +39,7 @@ impl Tree {
         self.leaves += 1;
     }
 
-    /// The root.
+    /// Computes the root hash.
     pub fn root(&self) -> Hash {
         let joined = self.roots.iter().rev().copied().reduce(|right, left| parent(&left, &right));
         joined.unwrap_or_else(|| Sha256::digest([]).into())
@@ -51,9 +51,9 @@ mod tests {
     use super::*;
     use data_encoding::HEXLOWER;
 
-    /// Known answers of the Certificate Transparency project, for leaves of one part.
+    /// Uses the test vectors of the Certificate Transparency project, whose leaves are plain byte strings.
     #[test]
-    fn roots_are_those_of_certificate_transparency() {
+    fn roots_match_certificate_transparency_vectors() {
         let leaves =
             ["", "00", "10", "2021", "3031", "40414243", "5051525354555657", "606162636465666768696a6b6c6d6e6f"];
         let mut tree = Tree::default();

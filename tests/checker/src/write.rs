@@ -1,4 +1,4 @@
-//! Writing histories.
+//! Writes histories.
 
 use std::fs::File;
 use std::io::{BufWriter, Write};
@@ -9,17 +9,17 @@ use serde::Serialize;
 
 use crate::format::{Kind, Title, VERSION};
 
-/// A history that is being written: `kind-name.history` in a directory.
+/// Writes the history `kind-name.history` in a directory.
 #[derive(Debug)]
 pub struct Writer {
     out: BufWriter<File>,
 }
 
 impl Writer {
-    /// Begins a history, in the place of an older one.
+    /// Creates a history, replacing any older one.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn create(directory: &Path, kind: Kind, name: &str) -> Result<Self> {
         let title = Title { hansard_history: VERSION, kind, name: name.to_owned() };
         let folder = serde_json::to_value(kind)?;
@@ -30,20 +30,20 @@ impl Writer {
         Ok(writer)
     }
 
-    /// Adds a line, one of those in [`crate::format`] that belong to the history's kind.
+    /// Appends a line, which must have the [`crate::format`] type for the history's kind.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn line(&mut self, line: &impl Serialize) -> Result<()> {
         serde_json::to_writer(&mut self.out, line)?;
         self.out.write_all(b"\n")?;
         Ok(())
     }
 
-    /// Ends the history: all of it is with the operating system.
+    /// Flushes the history to the operating system.
     ///
     /// # Errors
-    /// When the file cannot be written.
+    /// Fails if the file cannot be written.
     pub fn finish(mut self) -> Result<()> {
         Ok(self.out.flush()?)
     }

@@ -1,4 +1,4 @@
-//! Histories made by hand, whole and damaged.
+//! Tests the checker on constructed histories, both valid and corrupted.
 
 mod offices;
 mod speed;
