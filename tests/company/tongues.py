@@ -1,6 +1,6 @@
-"""Texts that are not plain English prose: other languages and scripts, code, tables, long words, links."""
+"""Sample texts other than plain English prose: other languages and scripts, code, tables, long words and links."""
 
-# By language, each a short talk whose turns follow one another.
+# Short conversations, by language.
 TALKS: dict[str, tuple[tuple[str, ...], ...]] = {
     "de": (
         (
@@ -78,7 +78,7 @@ MARKDOWN = """**Before you come to the site**
 2. Bring *your own* gloves and a lamp.
 3. Read <https://intranet.varnholt.example/site/rules#access>.
 
-> Nobody works alone below ground.
+> Always work in pairs below ground.
 
 - [ ] valve closed
 - [x] key returned
@@ -93,7 +93,7 @@ LOG = """```
 LONG_WORD = (
     "The folder is called "
     + "Durchflussmengenmessgerätekalibrierungsbescheinigungsablage" * 4
-    + ", and no, nobody can pronounce it."
+    + ", and no, we cannot pronounce it."
 )
 LONG_LINK = "https://portal.varnholt.example/reports/view?" + "&".join(
     f"sensor{n}=B2-{n:04}&unit=litres" for n in range(1, 25)
@@ -104,7 +104,7 @@ TAGS = (
 )
 LINES = "The way to the test field:\n\nnorth gate\n    past the old tank\n        second door\n\nRing twice."
 RICH = (CODE, TABLE, MARKDOWN, LOG, LONG_WORD, f"The whole report is here: {LONG_LINK}", MIXED, TAGS, LINES)
-# Nearly as long as a message may be.
+# Close to the maximum length of a message.
 WHOLE_REPORT = "\n\n".join(
     f"{number}. On day {number} of the trial the meter at the north gate counted {4000 + number * 37 % 911} litres, "
     f"and the one at the south gate {3990 + number * 53 % 877}. The difference stays below what the standard allows."

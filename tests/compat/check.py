@@ -1,8 +1,9 @@
 #!/usr/bin/env -S python3 -B
-"""Opens what earlier releases have stored, and compares what people see in it with what they saw then.
+"""Opens data stored by earlier releases, and compares what users see in it with the recorded output.
 
-check.py HANSARD [COMMANDS]: servers are HANSARD's; people use COMMANDS, an older release's program, where it is given. Fields that a later release adds
-are passed over, everything else must be the same; a request made then has its first answer. Each release is a folder here, written by record.py.
+Usage: check.py HANSARD [CLI]. The servers run HANSARD. Users run CLI, an older release's binary, if it is given.
+Fields added by later releases are ignored, and everything else must be equal. A repeated request must get its
+original response. Each release has a folder here, written by record.py.
 """
 
 import json
@@ -13,9 +14,9 @@ import tempfile
 from cluster import Cluster, unpack
 
 HERE = pathlib.Path(__file__).resolve().parent
-# Corrected since, so that they differ: 75729c0 counted one's own and redacted messages as unread.
+# Fields that differ because a bug was fixed: 75729c0 counted a user's own and deleted messages as unread.
 CORRECTED = {("75729c0", ".unread"): {"messages"}}
-# What proto3's JSON may leave out.
+# Values that ProtoJSON may omit.
 EMPTY = ("", "0", 0, False, [])
 
 
@@ -24,7 +25,7 @@ def read(path):
 
 
 def kept(then, now, passed_over=frozenset()):
-    """Whether all that was there is there."""
+    """Returns whether `now` still contains everything in `then`."""
     if not isinstance(then, dict):
         return then == now
     return isinstance(now, dict) and all(
@@ -43,7 +44,7 @@ def differences(release, then, now):
 
 
 def check(release, hansard, commands):
-    """Twice: what the first start has written anew is read by the second."""
+    """Starts the cluster twice, so that the second start reads what the first one rewrote."""
     seen = release / "seen"
     then = {path.name: read(path) for path in sorted(seen.glob("*.*"))}
     request = json.loads((seen / "request").read_text())
@@ -55,10 +56,10 @@ def check(release, hansard, commands):
                 wrong = list(differences(release.name, then, now))
                 again = cluster.run("alice", "send", "--request-id", request["id"], request["room"], request["text"])
                 if [str(answer["seq"]) for answer in again if isinstance(answer, dict)] != [request["seq"]]:
-                    wrong.append(f"a request of then is answered by {again}, not by seq {request['seq']}")
+                    wrong.append(f"the repeated request returned {again}, expected seq {request['seq']}")
             if wrong:
                 raise SystemExit(f"{release.name}, {start} start: {len(wrong)} differences\n" + "\n".join(wrong))
-    print(f"compatibility: data of {release.name} opens, and people see in it what they saw then")
+    print(f"compatibility: data of {release.name} opens, and users see the recorded output")
 
 
 def main():

@@ -1,8 +1,8 @@
 #!/usr/bin/env -S python3 -B
-"""Opens what 60b0943 has stored, and compares what is seen of it with what was seen then.
+"""Opens the data that release 60b0943 stored, and compares today's responses with the recorded ones.
 
-    check_60b0943.py HANSARD             its data, backups and exports
-    check_60b0943.py HANSARD PROGRAM     the program of 60b0943 uses the servers of today
+    check_60b0943.py HANSARD             check its data, backups and exports
+    check_60b0943.py HANSARD PROGRAM     check that its CLI works with today's servers
 
 compare.py says which differences are allowed.
 """
@@ -20,7 +20,9 @@ read, unpack, compare = release.read, release.unpack, release.compare
 
 
 def opened(hansard, folder, name):
-    """Twice: what the first start has written anew is read by the second, and requests that were made again between them had no effect."""
+    """Starts the cluster twice. The second start reads what the first one rewrote, and shows that the repeated requests
+    had no effect.
+    """
     unpack(name, folder)
     unpack("files", folder)
     (folder / "files").rename(folder / "data/files")
@@ -40,7 +42,7 @@ def opened(hansard, folder, name):
 
 
 def repeat(cluster):
-    """Requests of then have the answers that they had."""
+    """Checks that each repeated request gets its original response."""
 
     def answers():
         for number, asked in enumerate(read("requests.jsonl")):
@@ -49,11 +51,11 @@ def repeat(cluster):
             except Refused as refused:
                 yield f"{number} {asked['method']}", {"refused": refused.reason}
 
-    compare("requests that are made again", [(f"{number} {asked['method']}", asked["answer"]) for number, asked in enumerate(read("requests.jsonl"))], answers())
+    compare("repeated requests", [(f"{number} {asked['method']}", asked["answer"]) for number, asked in enumerate(read("requests.jsonl"))], answers())
 
 
 def go_on(cluster, folder):
-    """Exports, witnesses, watchers and backups go on in what they have written then."""
+    """Checks that exports, witnesses, watchers and backups resume from the state that the old release wrote."""
     unpack("evidence", folder)
     unpack("backup", folder)
     evidence, backup = folder / "evidence", folder / "backup"
@@ -67,7 +69,7 @@ def go_on(cluster, folder):
 
 
 def commands(hansard, program, folder):
-    """The program of then uses today's servers, which have opened its data."""
+    """Checks that the release's own CLI works with today's servers, which run on its data."""
     unpack("data", folder)
     unpack("files", folder)
     (folder / "files").rename(folder / "data/files")
@@ -78,7 +80,7 @@ def commands(hansard, program, folder):
 
 
 def use(cluster, program, folder):
-    """Everyday commands, and what auditors do."""
+    """Runs everyday commands and audit commands with the old CLI."""
     older = Cluster(cluster.hansard, folder, commands=program)
     older.ready = cluster.ready
     lines = lambda *arguments, who="bob": older.lines(who, *arguments)
@@ -95,11 +97,11 @@ def use(cluster, program, folder):
     kinds = [event["kind"] for event in lines("history", room, "--after", "0") if "kind" in event]
     expected = ["room_created", "invited", "topic", "message", "message", "edit", "reaction", "message", "pinned"]
     if [kind for kind in kinds if kind != "file_judged"] != expected:
-        raise SystemExit(f"60b0943: its program sees {kinds} on today's servers")
+        raise SystemExit(f"60b0943: its CLI sees {kinds} on today's servers")
     for arguments in (("thread", room, seq), ("pins", room), ("mentions",), ("unread",), ("room", "list"), ("room", "members", room), ("people", "find", "jones")):
         if not lines(*arguments, who="alice"):
-            raise SystemExit(f"60b0943: its program sees nothing by {arguments}")
-    eventually("its program finds what was said", lambda: lines("search", "yourself"))
+            raise SystemExit(f"60b0943: its CLI shows nothing for {arguments}")
+    eventually("the old CLI finds the message", lambda: lines("search", "yourself"))
     got = folder / "got"
     older.run("file", "get", room, str(int(seq) + 1), "--to", got, who="alice")
     assert got.read_bytes() == (RELEASE / "seen/data.json").read_bytes()
@@ -112,7 +114,7 @@ def use(cluster, program, folder):
 
 
 def restored(hansard, folder):
-    """A backup of then becomes a cluster in whose rooms all is as it was, and after it that it was restored."""
+    """Checks that the restored backup has the same histories. Each room also gets a final entry for the restore."""
     unpack("backup", folder)
     (known,), then = read("data.json"), read("data.jsonl")
     cluster = Cluster(hansard, folder)
@@ -132,7 +134,7 @@ def restored(hansard, folder):
 
 
 def proved(hansard, folder):
-    """What has left a cluster of then is verified, and so is the folder of a node that is stopped."""
+    """Verifies the release's exports, its witness's checkpoints, and the data directories of its stopped nodes."""
     unpack("evidence", folder)
     unpack("data", folder)
     evidence, cluster = folder / "evidence", Cluster(hansard, folder)
@@ -158,7 +160,7 @@ def main():
                 restored(hansard, place / "restored")
         except Refused as refused:
             raise SystemExit(f"60b0943: {refused}") from refused
-    said = "its program works" if program else "its data, backup and exports are whole, and people see in them what they saw then"
+    said = "its CLI works" if program else "its data, backup and exports verify, and responses are unchanged"
     print(f"60b0943: {said}")
 
 

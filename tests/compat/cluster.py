@@ -1,4 +1,4 @@
-"""A `hansard dev` of a data directory, and what its people see in it."""
+"""Runs `hansard dev` on a data directory, and reads what its users see."""
 
 import json
 import os
@@ -8,14 +8,14 @@ import subprocess
 import tarfile
 import time
 
-# Seconds a cluster may take to serve, or to stop: far beyond what it takes, so that no slow machine fails a test.
+# Seconds to wait for a cluster to start or stop. It is generous, so that slow machines pass.
 PATIENCE = 180
-# Whose view is kept of each release.
+# The users whose output is recorded for each release.
 PEOPLE = ("alice", "bob")
 
 
 class Cluster:
-    """Runs while it is entered. `commands` is the program by which people talk to it: the servers' own, or an older one."""
+    """A context manager that runs a cluster. `cli` is the binary that users run; the default is the servers' binary."""
 
     def __init__(self, hansard, folder, commands=None):
         self.hansard = pathlib.Path(hansard).resolve()
@@ -33,7 +33,7 @@ class Cluster:
         while not ready.exists():
             if self.process.poll() is not None or time.monotonic() > until:
                 self.process.kill()
-                raise SystemExit(f"the cluster does not serve; it said:\n{(self.folder / 'dev.log').read_text()[-2000:]}")
+                raise SystemExit(f"the cluster did not start; its log:\n{(self.folder / 'dev.log').read_text()[-2000:]}")
             time.sleep(0.05)
         self.ready = json.loads(ready.read_text())
         return self
@@ -43,7 +43,7 @@ class Cluster:
         self.process.wait(PATIENCE)
 
     def run(self, who, *arguments):
-        """The JSON lines that a command answers a person."""
+        """Runs a command as a user, and returns its JSON lines."""
         names = {"HANSARD_TOKEN": self.ready["tokens"][who], "HANSARD_ROUTER": self.ready["routers"][0]["grpc"]}
         command = [self.commands, *arguments, "--output", "json"]
         done = subprocess.run(command, env=os.environ | names, capture_output=True, text=True, check=False)
@@ -52,7 +52,9 @@ class Cluster:
         return [json.loads(line) for line in done.stdout.splitlines() if line]
 
     def seen(self, rooms):
-        """What each person sees, by the name of the file that keeps it. Rooms in which they may see nothing count, too."""
+        """Returns each user's output, by the name of the file that stores it. It includes rooms that the user cannot
+        read.
+        """
         seen = {}
         for who in PEOPLE:
             seen[f"{who}.history"] = [line for room in rooms for line in self.run(who, "history", room, "--after", "0")]
@@ -62,6 +64,6 @@ class Cluster:
 
 
 def unpack(archive, folder):
-    """Holes of the files stay holes: most of a node's log is zeros."""
+    """Extracts an archive. Sparse files stay sparse, which matters because most of a node's log is zeros."""
     with tarfile.open(archive) as files:
         files.extractall(folder)

@@ -6,7 +6,8 @@ CALLS = ("--router-setting", 'call_url = "https://meet.example.com/{meeting}"', 
 SMALL = ("--nodes", "1", "--routers", "1", *CALLS)
 OFFICES = ("--offices", "--no-search", "--no-files", "--no-push")
 PEOPLE = ("paul", "quinn", "ruth")
-# Only these two share the room with things that fall due: the product accepts no date that is more than a year ahead.
+# Only these two users are in the room with due dates. Those dates eventually pass, because the product accepts none
+# that is more than a year ahead.
 WAITING = ("sam", "tina")
 
 for service, methods in {
@@ -23,7 +24,7 @@ for service, methods in {
 
 
 def own(who, rooms, ask):
-    """One person's rooms and personal lists."""
+    """Yields one user's rooms and personal lists."""
     yield from seen_by(who, rooms, ask)
     for method in ("GetAccount", "ListSaved", "ListInbox", "ListScheduled", "ListUnacknowledged", "ListFollowedThreads"):
         yield ask(who, method)
@@ -32,7 +33,7 @@ def own(who, rooms, ask):
 
 
 def seen_in_main(cluster, known):
-    """Everything that does not change with time."""
+    """Yields every response that does not change with time."""
     # At level 3, ListSent refuses a start that is more than a day ago.
     yield from (answer for answer in seen(cluster, known) if "ListSent" not in answer[0])
     ask, rooms, people = asking(cluster, {}), known["rooms3"], [cluster.person(who) for who in PEOPLE]
@@ -51,13 +52,14 @@ def seen_in_main(cluster, known):
 
 
 def seen_waiting(cluster, known):
-    """Scheduled messages and a confirmation with a due date, until known["due"]."""
+    """Yields the scheduled messages and a confirmation with a due date. Valid until known["due"]."""
     for who in WAITING:
         yield from own(who, {"later": known["later"]}, asking(cluster, {}))
 
 
 def seen_push(cluster, known):
-    """A push subscription lasts as long as its browser's sign-in, until known["signed_in"]."""
+    """Yields the push subscriptions. A subscription lasts as long as its browser's sign-in, until known["signed_in"].
+    """
     ivan = Browser(cluster.site).by_passkey(known["passkey"]["name"], known["passkey"]["key"].encode())
     yield asking(cluster, {"ivan": ivan})("ivan", "ListPushSubscriptions")
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Keeps what a release stores and what its people see in it, for check.py: record.py HANSARD NAME, once for each release."""
+"""Records a release's data and what its users see, for check.py. Run it once per release: record.py HANSARD NAME"""
 
 import json
 import pathlib
@@ -12,12 +12,12 @@ from cluster import Cluster
 
 HERE = pathlib.Path(__file__).resolve().parent
 REQUEST = "0123456789abcdef0123456789abcdef"
-# Files that a start makes anew.
+# Files that the cluster re-creates when it starts.
 LEFT_OUT = ("data/logs", "data/dev/control.sock", "data/dev/lock", "data/dev/pids.json", "data/*/BALLAST")
 
 
 def talk(cluster):
-    """One of each thing that people can do. Returns the rooms, and a request to repeat."""
+    """Performs each kind of user action. Returns the rooms, and a request to repeat."""
 
     def made(who, *arguments):
         (answer,) = cluster.run(who, *arguments)
@@ -49,7 +49,7 @@ def pack(folder, archive):
     for pattern in LEFT_OUT:
         for path in folder.glob(pattern):
             shutil.rmtree(path) if path.is_dir() else path.unlink()
-    # The zeros of preallocated files become holes, of which the archive keeps nothing.
+    # Turn the zeros of preallocated files into holes, which take no space in the archive.
     subprocess.run(["cp", "-a", "--sparse=always", folder / "data", folder / "holes"], check=True)
     options = ["--sparse", "--owner=0", "--group=0", "--sort=name", "--transform=s/^holes/data/", "--xz"]
     subprocess.run(["tar", *options, "-C", folder, "-cf", archive, "holes"], check=True)

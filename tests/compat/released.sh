@@ -1,16 +1,18 @@
 #!/usr/bin/env bash
-# Prints where the program of an earlier release is: tests/compat/released.sh COMMIT. It comes from $RELEASED/COMMIT/hansard.zst where that is there,
-# else, with BUILD_RELEASED=1, from history: that takes half an hour and a full clone. Expects scripts/env.sh.
+# Prints the path of an earlier release's binary. Usage: tests/compat/released.sh COMMIT. Expects scripts/env.sh.
+#
+# The binary is unpacked from $RELEASED/COMMIT/hansard.zst if that exists. Otherwise BUILD_RELEASED=1 builds it from the
+# git history, which takes half an hour and needs a full clone.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
 commit=$1
 packed=${RELEASED:-../shared/compat}/$commit/hansard.zst
-place=${CARGO_TARGET_DIR:-$PWD/target}/released/$commit
-program=$place/hansard
+folder=${CARGO_TARGET_DIR:-$PWD/target}/released/$commit
+program=$folder/hansard
 
 if [ ! -x "$program" ]; then
-    mkdir -p "$place"
+    mkdir -p "$folder"
     if [ -f "$packed" ]; then
         zstd -dqf --long=27 "$packed" -o "$program.new"
     elif [ -n "${BUILD_RELEASED:-}" ]; then
@@ -18,11 +20,11 @@ if [ ! -x "$program" ]; then
             echo "released.sh: this clone lacks $commit; get the whole history: git fetch --unshallow" >&2
             exit 1
         }
-        mkdir -p "$place/tree"
-        git archive "$commit" | tar -x -C "$place/tree"
-        (cd "$place/tree" && CARGO_TARGET_DIR="$place/target" cargo build --release --locked -p hansard-cli >&2)
-        cp "$place/target/release/hansard" "$program.new"
-        rm -r "$place/tree" "$place/target"
+        mkdir -p "$folder/tree"
+        git archive "$commit" | tar -x -C "$folder/tree"
+        (cd "$folder/tree" && CARGO_TARGET_DIR="$folder/target" cargo build --release --locked -p hansard-cli >&2)
+        cp "$folder/target/release/hansard" "$program.new"
+        rm -r "$folder/tree" "$folder/target"
     else
         echo "released.sh: there is no $packed; BUILD_RELEASED=1 builds it from history, which takes half an hour" >&2
         exit 1
