@@ -45,7 +45,9 @@ class Scanner(socketserver.StreamRequestHandler):
 
 
 def wait(what: str, done: Callable[[], Any], seconds: float = PATIENCE, pause: float = 0.05) -> None:
-    """A timeout stops the run, because each later cell would wait as long."""
+    """Polls until `condition` is true. A timeout stops the run, because each later cell of the matrix would wait as
+    long.
+    """
     deadline = time.monotonic() + seconds
     while not done():
         if time.monotonic() > deadline:
@@ -54,7 +56,7 @@ def wait(what: str, done: Callable[[], Any], seconds: float = PATIENCE, pause: f
 
 
 def decoded(path: pathlib.Path) -> bytes:
-    """What the recipient of an exported file can read in it, including attachments."""
+    """Returns everything that a recipient can read in an exported file, including attachments."""
     parts = [path.read_bytes()]
     if path.suffix in (".eml", ".rsmf"):
         for part in email.message_from_bytes(parts[0], policy=email.policy.compat32).walk():

@@ -1,4 +1,4 @@
-"""How a user writes and replaces each field that proto/fields.toml classifies as content."""
+"""Drivers that write and replace each field that proto/fields.toml classifies as content."""
 
 import base64
 import enum
@@ -19,7 +19,7 @@ TRADER = "trader"
 
 
 def unique(prefix: str = "") -> str:
-    """One word that is valid in every field, and too short for the spam throttle to count."""
+    """Returns a random word that is valid in every field, and too short for the spam throttle to count."""
     return prefix + "".join(random.choices(string.ascii_lowercase, k=14))
 
 
@@ -36,7 +36,7 @@ class Sample:
         self.cluster, self.driver, self.author = cluster, DRIVERS[field], author
         self.readers = (COLLEAGUE, *readers)
         self.marker = unique(prefix)
-        # What readers get. For a picture, this becomes the router's encoding.
+        # The bytes that readers receive. For a picture, the driver replaces them with the router's encoding.
         self.value = self.marker.encode()
         self.room = self.emoji = self.group = self.bot = self.file_seq = ""
 

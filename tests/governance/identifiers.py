@@ -41,7 +41,7 @@ class AccountNames:
 
 
 def check_mentions(cluster: Cluster) -> None:
-    """Readers get only the ids of users and groups that exist."""
+    """Checks that mentions keep only the ids of existing users and groups."""
     room = cluster.call(COLLEAGUE, "CreateRoom", name="mentions", visibility="VISIBILITY_PRIVATE")["room"]["id"]
     user, unknown = cluster.id("bob"), b"sell before noon".hex()
     group = cluster.call(COLLEAGUE, "CreateCustomGroup", name=unique(), members=[user])["group"]

@@ -103,7 +103,7 @@ class Matrix:
         self.each(guard, step)
 
     def publish(self, team: str, field: str, prefix: str = "", readers: tuple[str, ...] = ()) -> Sample:
-        """Writes a value. That a colleague can read it is the positive control of every cell."""
+        """Writes a value, and checks that a colleague can read it. This is the positive control of every cell."""
         sample = Sample(self.cluster, field, author(team, field), prefix, readers).write()
         assert sample.is_visible_to(COLLEAGUE), "control: a colleague cannot read the value"
         return sample

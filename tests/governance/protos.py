@@ -52,7 +52,8 @@ class Schema:
         return next((each for each in candidates if each in self.messages or each in self.enums), None)
 
     def inputs(self) -> set[str]:
-        """The path from a request to each string or bytes field. A type from another package counts as bytes."""
+        """Returns the path from a request to each string or bytes field. A type from another package counts as bytes.
+        """
         requests = set(self.requests.values())
 
         def visit(path: str, message: str, enclosing: set[str]) -> set[str]:

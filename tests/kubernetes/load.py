@@ -48,7 +48,7 @@ class Load:
 
     @contextlib.contextmanager
     def step(self, name: str, seconds: float = PLANNED_SECONDS) -> Iterator[None]:
-        """Covers all sends since the previous step."""
+        """Checks the ack latency of all sends since the previous step."""
         yield
         totals = self.end_interval()
         log(f"  {name}: {totals['acked']} acked, 0 failed, slowest ack {totals['slowest']:.2f} s")

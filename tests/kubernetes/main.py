@@ -14,7 +14,7 @@ from commands import REPOSITORY, log, run
 from scenarios import maintenance, offices, restore, rollouts, workers, zones
 
 API_ONLY = {"restart": rollouts.restart, "upgrade": rollouts.upgrade, "maintenance": maintenance.test}
-# These also control machines, the network or servers outside Kubernetes.
+# The additional scenarios also control machines, the network or servers outside Kubernetes.
 ALL = API_ONLY | {"zones": zones.test, "workers": workers.test, "restore": restore.test, "offices": offices.test}
 NAMESPACES = ["hansard", *offices.OFFICES]
 

@@ -99,7 +99,7 @@ class Namespace:
         self.kubectl(f"exec -i client -- tee {path}", content)
 
     def as_user(self, subject: str) -> str:
-        """The prefix that runs a command in the client pod."""
+        """Returns the command prefix that runs a command in the client pod, as this user."""
         settings = f"HANSARD_ROUTER={self.url} HANSARD_CA=/data/ca.crt HANSARD_TOKEN={token(subject)}"
         return f"kubectl -n {self.name} exec -i client -- env {settings}"
 

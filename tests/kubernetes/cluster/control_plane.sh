@@ -32,7 +32,8 @@ YAML
     kube-scheduler --kubeconfig kubeconfig --leader-elect=false --secure-port 0 &>logs/scheduler.log &
 }
 
-# Many clusters cache answers for 30 seconds, so a replaced pod's name can resolve to its old address for that long.
+# Many clusters cache DNS responses for 30 seconds, so a replaced pod's name can resolve to its old address for that
+# long.
 start_dns() {
     touch hosts
     cat >Corefile <<COREFILE

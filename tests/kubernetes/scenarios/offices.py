@@ -17,12 +17,12 @@ from namespace import HOST, Namespace
 PAGE = "offices/install"
 # Each office's machine.
 OFFICES = {"boston": "m1", "denver": "m2", "bangalore": "m3"}
-# Acks wait this long for an off-site copy before the office counts as isolated.
+# Acks wait this long for an off-site replica before the office counts as isolated.
 ISOLATION_SECONDS = 10
 
 
 def deploy(office: str) -> Namespace:
-    """A namespace stands in for the office's Kubernetes cluster, and cluster IPs for its load balancers."""
+    """Deploys an office. A namespace stands in for its Kubernetes cluster, and cluster IPs for its load balancers."""
     selector = {"kubernetes.io/hostname": OFFICES[office]}
     pin = json.dumps([{"op": "add", "path": "/spec/template/spec/nodeSelector", "value": selector}])
     issuer = {"name": "hansard-router", "behavior": "merge", "literals": [f"HANSARD_ISSUER=https://{HOST}"]}

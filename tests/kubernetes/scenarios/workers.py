@@ -36,7 +36,7 @@ class Browser:
 
 
 def enable(namespace: Namespace) -> Json:
-    """Returns the Helm values."""
+    """Enables all workers, and returns the Helm values."""
     install.store_s3_credentials("hansard-backup-keys")
     install.store_s3_credentials("hansard-files-keys")
     run("hansard key vapid vapid.key")
