@@ -1,4 +1,6 @@
-"""What stands beside an export's hashes: what lines say has become of their entries, files, e-mails, pages and names."""
+"""Checks the parts of an export that the entry hashes do not cover: entry states, memberships, attachments, e-mails and
+checksums.
+"""
 
 import email
 import email.policy
@@ -19,13 +21,13 @@ LEFT_BY_PROGRAMS = {"Thumbs.db", "desktop.ini"}
 
 
 def seqs(text: str) -> list[int]:
-    """Numbers and ranges with commas between them, as in 3,7-12."""
+    """Parses comma-separated numbers and ranges, such as 3,7-12."""
     parts = [part.partition("-") for part in text.split(",") if part]
     return [seq for first, _, last in parts for seq in range(int(first), int(last or first) + 1)]
 
 
 class States:
-    """What has become of each entry of whole rooms, by the entries that changed it."""
+    """Derives each entry's state from the later entries that changed it. Needs all entries of a room."""
 
     def __init__(self) -> None:
         self.said: dict[tuple[str, int], tuple[str, dict[str, Any]]] = {}
@@ -41,7 +43,11 @@ class States:
                     self.changed[line["room"], seq] = "erased", line["seq"]
 
     def check(self, settled: bool) -> None:
-        """settled: lines say what has become of their entries by the end of the export; else by the moment at which they were written."""
+        """Checks the state that each line claims.
+
+        If `settled`, lines give the state at the end of the export. Otherwise they give the state when the line was
+        written.
+        """
         last: dict[str, int] = {}
         for room, seq in self.said:
             last[room] = max(seq, last.get(room, 0))
@@ -49,23 +55,23 @@ class States:
             state, by = self.changed.get((room, seq), ("shown", 0))
             of_message = self.changed.get((room, line.get("target_seq", 0)), ("", 0))[0] if line["kind"] == "edit" else ""
             if line["state"] == "erased" and "erased" not in (state, of_message):
-                # It may have been erased while it was exported, by an entry that is not there.
+                # The text may have been erased during the export, by an entry that is not included.
                 message = self.said[room, line["target_seq"]][1] if line["kind"] == "edit" else line
                 if settled or 0 < message.get("changed_by_seq", 0) <= last[room]:
-                    raise Wrong(f"{place}: its text is missing, and no entry says that it was erased")
+                    raise Wrong(f"{place}: the text is missing, but no entry records an erasure")
             if not settled:
                 continue
             if line["kind"] not in ("message", "scheduled"):
                 state, by = of_message if of_message in ("redacted", "erased") else state, 0
             is_kept = state == "erased" and "commitment" not in line
             if not is_kept and (line["state"], line.get("changed_by_seq", 0)) != (state, by):
-                raise Wrong(f"{place}: it says that it is {line['state']}, and by the other lines it is {state}")
+                raise Wrong(f"{place}: the state is {line['state']}, but the other entries imply {state}")
 
 
 def members(lines: list[dict[str, Any]], layout: int) -> dict[str, list[dict[str, Any]]]:
-    """Who was in each room when, by its entries; the newest role counts."""
+    """Derives each room's membership periods from its entries. A period has the member's latest role."""
     rooms: dict[str, list[dict[str, Any]]] = {}
-    # Who comes into a room that will be made private comes while it is public.
+    # A room that is made private later is public until that entry.
     still_public = {line["room"] for line in lines if line["kind"] == "made_private"}
     if layout >= 1:
         still_public |= {line["room"] for line in lines if line["kind"] == "room_created" and line.get("visibility") == "public"}
@@ -77,7 +83,7 @@ def members(lines: list[dict[str, Any]], layout: int) -> dict[str, list[dict[str
         went = {"left": actor, "removed": person}.get(line["kind"])
         for one in filter(None, came):
             last = newest.get(one)
-            # Who left by their own wish is only asked back, since feature level 2.
+            # Since feature level 2, a user who left voluntarily stays out when invited, until they rejoin.
             is_asked = line["kind"] == "invited" and line["level"] >= 2 and last and last.get("by") == "left"
             if not is_asked and (last is None or "to_seq" in last):
                 role = line.get("role", "owner" if line["kind"] == "room_created" else "member")
@@ -102,7 +108,7 @@ def members(lines: list[dict[str, Any]], layout: int) -> dict[str, list[dict[str
 
 
 def files(folder: pathlib.Path) -> set[str]:
-    """All that belongs to an export, but its manifest and the sums."""
+    """Returns the paths of all files in an export, except the manifest and the checksums."""
     roots = [*folder.glob("*.jsonl"), folder / "people.json"]
     below = [path for name in ("eml", "files", "html", "proof", "rsmf") for path in (folder / name).rglob("*")]
     theirs = [path for path in roots + below if path.is_file() and not path.name.startswith(".") and path.name not in LEFT_BY_PROGRAMS]
@@ -110,26 +116,29 @@ def files(folder: pathlib.Path) -> set[str]:
 
 
 def check(folder: pathlib.Path, manifest: dict[str, Any]) -> int:
-    """Files are those of their messages, e-mails say what lines say, and nothing was changed, put in or taken out. How many have blackened passages."""
+    """Checks that attachments and e-mails match their entries, and that no file was changed, added or removed.
+
+    Returns the number of masked entries.
+    """
     lines = {}
     for path in (folder / f"{shard}.jsonl" for shard in manifest["shards"]):
         for text in path.read_text(encoding="utf-8").split("\n") if path.exists() else []:
-            # People may have typed what Python takes for the end of a line.
+            # Split only at newlines, because `splitlines` also splits at characters that users can type.
             line = json.loads(text or "{}")
             if "seq" in line:
                 lines[line["room"], line["seq"]] = line
     if manifest.get("person") is None and manifest.get("collection") is None and members(list(lines.values()), manifest.get("layout", 0)) != manifest["members"]:
-        raise Wrong("manifest.json: who was in rooms when is not what the lines say")
+        raise Wrong("manifest.json: the room memberships do not match the entries")
     if dict(sorted(lines.keys())) != manifest["last_seqs"]:
-        raise Wrong("manifest.json: the newest seqs of rooms are not those of the lines")
+        raise Wrong("manifest.json: the rooms' last seqs do not match the entries")
     for (room, seq), line in lines.items():
         for place, file in enumerate(line.get("content", {}).get("files", "").split("\n"), 1):
             for path in (folder / "files" / room).glob(f"{seq:09}-{place}*"):
                 if hashlib.sha256(path.read_bytes()).hexdigest() not in file:
-                    raise Wrong(f"{path}: it is not the file that came with the message")
+                    raise Wrong(f"{path}: the file does not match the message's attachment")
     blackened = sum("blackened" in line for line in lines.values())
     if blackened and manifest.get("collection") is None:
-        raise Wrong("passages are blackened, which is done in collections alone")
+        raise Wrong("passages are masked, which is allowed only in collections")
     if not manifest.get("release"):
         return blackened
     for path in folder.glob("eml/*/*.eml"):
@@ -147,10 +156,10 @@ def check(folder: pathlib.Path, manifest: dict[str, Any]) -> int:
             raise Wrong(f"{path}: its picture does not match the entry")
     sums = folder / "SHA256SUMS"
     if not sums.exists() or hashlib.sha256(sums.read_bytes()).hexdigest() != manifest["sums"]:
-        raise Wrong("SHA256SUMS is not the one of the manifest")
+        raise Wrong("SHA256SUMS does not match the manifest")
     known = {path: known for known, path in (line.split("  ", 1) for line in sums.read_text().splitlines())}
     if differ := known.keys() ^ files(folder):
-        raise Wrong(f"these files were put in or taken out: {', '.join(sorted(differ))}")
+        raise Wrong(f"these files were added or removed: {', '.join(sorted(differ))}")
     for path, known_sum in known.items():
         if hashlib.sha256((folder / path).read_bytes()).hexdigest() != known_sum:
             raise Wrong(f"{path} was changed")

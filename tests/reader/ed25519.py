@@ -1,4 +1,4 @@
-"""Checks Ed25519 signatures (RFC 8032, 5.1.7) with nothing but integers: slow, and short enough to be read."""
+"""Verifies Ed25519 signatures (RFC 8032, 5.1.7) with plain integers. It is slow, but short enough to review."""
 
 import hashlib
 
@@ -48,7 +48,7 @@ BASE: Point = (_BASE_X, _BASE_Y, 1, _BASE_X * _BASE_Y % P)
 
 
 def verify(key: bytes, message: bytes, signature: bytes) -> bool:
-    """Whether this is the key's signature of the message."""
+    """Returns whether `signature` is the key's signature of the message."""
     if len(key) != 32 or len(signature) != 64:
         return False
     a, r, s = _point(key), _point(signature[:32]), int.from_bytes(signature[32:], "little")

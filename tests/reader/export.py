@@ -1,8 +1,11 @@
 #!/usr/bin/env -S python3 -B
-"""Checks exports of Hansard by their public formats alone (docs/comply/entry-format.md): it shares no code with Hansard, and needs Python 3.11 only.
+"""Verifies Hansard exports using only their public formats (docs/comply/entry-format.md). It shares no code with
+Hansard, and needs only Python 3.11.
 
-export.py FOLDER... [--known PATH...]: ends with 0 if each line is what was recorded, none is missing, and the nodes have signed it; else it says where
-what is wrong. --known: a file of keys, or an earlier export, that are known from elsewhere.
+Usage: export.py FOLDER... [--known PATH...]
+
+Exits with status 0 if every line matches the audit log, no line is missing, and the nodes have signed the log.
+Otherwise it prints the problem and its location. `--known` names key files or earlier exports from a trusted source.
 """
 
 import base64
@@ -89,7 +92,7 @@ def header(line: Line) -> bytes:
 def once(fields: list[tuple[str, Any]]) -> Line:
     line = dict(fields)
     if len(line) != len(fields):
-        raise ValueError("a field is there twice")
+        raise ValueError("a field appears twice")
     return line
 
 
@@ -116,7 +119,7 @@ class Tree:
         self.size += 1 << height
 
     def fill(self, to: int, hashes: Iterator[bytes]) -> None:
-        """Hashes stand for entries that are not there: of the widest subtrees that fit, left to right."""
+        """Fills in omitted entries up to `size`. Each hash covers the widest subtree that fits, from left to right."""
         while self.size < to:
             height = (to - self.size).bit_length() - 1
             if self.size:
@@ -133,7 +136,7 @@ class Tree:
 
 
 class Ledger:
-    """What entries of the cluster's own record say: who votes where, and signs with what."""
+    """The voters of each shard and the nodes' signing keys, derived from the `meta` audit log."""
 
     def __init__(self) -> None:
         self.cluster = ""
@@ -188,12 +191,15 @@ class Ledger:
                 self.keys[node] = key
 
     def check(self, note: str, shard: str, known: Known) -> tuple[int, bytes]:
-        """Size and root of a checkpoint that more than half of the shard's voters have signed, with keys that are known if any are."""
+        """Checks that a majority of the shard's voters signed a checkpoint, and returns its size and root.
+
+        If any keys are known, only their signatures count.
+        """
         text, _, lines = note.rpartition("\n\n")
         text += "\n"
         origin, size, root = text.splitlines()[:3]
         if origin != f"hansard/{self.cluster}/{shard}":
-            raise Wrong(f"the checkpoint of shard {shard} is of {origin}")
+            raise Wrong(f"the checkpoint of shard {shard} belongs to {origin}")
         signatures = {name: base64.b64decode(data) for _, name, data in (line.split(" ") for line in lines.splitlines())}
         signed = 0
         for node in self.voters[shard]:
@@ -213,27 +219,29 @@ def lines(path: pathlib.Path) -> Iterator[tuple[str, Line]]:
             try:
                 yield f"{path.name}, line {number}", json.loads(text, object_pairs_hook=once)
             except ValueError as error:
-                raise Wrong(f"{path.name}, line {number}: it can't be read ({error})") from error
+                raise Wrong(f"{path.name}, line {number}: invalid JSON ({error})") from error
 
 
 def check_words(place: str, line: Line) -> None:
-    """Words that are not hashed say the same as the numbers that are; and nothing stands beside them."""
+    """Checks that the readable fields, which are not hashed, match the hashed values, and that the line has no extra
+    fields.
+    """
     if added := (line.keys() - FIELDS) | (line.get("refused", {}).keys() - {"reason", "count", "first", "last", "action_number", "reason_number"}):
-        raise Wrong(f"{place}: it has fields that no line has: {', '.join(sorted(added))}")
+        raise Wrong(f"{place}: unknown fields: {', '.join(sorted(added))}")
     if (kind := record.numbers("`kind_number`").get(line["kind_number"])) != line["kind"]:
-        raise Wrong(f"{place}: its kind was {kind}")
+        raise Wrong(f"{place}: the recorded kind is {kind}")
     if "refused" in line and record.numbers("`reason_number`").get(line["refused"]["reason_number"]) != line["refused"]["reason"]:
-        raise Wrong(f"{place}: it was refused for another reason")
+        raise Wrong(f"{place}: the refusal reason does not match the recorded number")
     if "blackened" in line:
         if line["kind"] not in MASKABLE_KINDS or "commitment" not in line or "salt" in line or line["state"] in ("erased", "withheld"):
-            raise Wrong(f"{place}: it says that a part of it is blackened, which does not fit to what it is")
+            raise Wrong(f"{place}: the entry is marked as masked, but its kind or state does not allow that")
     elif bool(line.get("content")) + ("content_hex" in line) + ("commitment" in line) > 1:
-        raise Wrong(f"{place}: beside what was recorded it has a content that was not")
+        raise Wrong(f"{place}: the entry has additional content that was not recorded")
     if unknown := line.get("content", {}).keys() - VALUES.keys():
         raise Wrong(f"{place}: this reader is older than the export, and does not know what {', '.join(sorted(unknown))} is")
     withheld = line["kind"] in ("refused", "claimed", "slot_claimed", "deferred") and line["level"] >= 2 and line["shard"] != META
     if "commitment" in line and "blackened" not in line and line["state"] != ("withheld" if withheld else "erased"):
-        raise Wrong(f"{place}: its text is missing, and nothing says that it was erased")
+        raise Wrong(f"{place}: the text is missing, but the entry is not marked as erased")
     if "refused" in line:
         kind = record.numbers("`kind_number`").get(line["refused"]["action_number"])
     texts = []
@@ -250,7 +258,7 @@ def check_words(place: str, line: Line) -> None:
 
 
 def check_erasures(path: pathlib.Path) -> None:
-    """In a complete export, each erased entry outside rooms has a later entry that erased it."""
+    """Checks that each erased entry outside rooms has a later entry that erased it. Needs a complete export."""
     missing = {}
     for place, line in lines(path):
         if line["state"] == "erased" and "seq" not in line:
@@ -267,17 +275,17 @@ def check_record(
     tree, rooms, count, states = Tree(), dict[str, int](), 0, beside.States()
     for place, line in lines(path):
         if line["shard"] != shard or line["index"] < tree.size:
-            raise Wrong(f"{place}: entry {line['index']} of shard {line['shard']} stands where {tree.size} of {shard} was to come")
+            raise Wrong(f"{place}: entry {line['index']} of shard {line['shard']} is out of place; expected entry {tree.size} of {shard}")
         check_words(place, line)
         found = leaf(line)
         if found.hex() != line["leaf"]:
-            raise Wrong(f"{place}: what it says is not what was recorded")
+            raise Wrong(f"{place}: the entry does not match its leaf hash")
         if whole_rooms and "room" in line and "seq" in line:
             last = rooms.get(line["room"], 0)
-            # What lies between was lost by a restore, and this entry says so.
+            # A restore lost the entries in between, and this entry records that.
             restored = line["kind"] == "room_restored" and line.get("target_seq") == last
             if line["seq"] != last + 1 and not restored:
-                raise Wrong(f"{place}: seq {last + 1} of room {line['room']} was to come, and {line['seq']} did")
+                raise Wrong(f"{place}: expected seq {last + 1} of room {line['room']}, but found {line['seq']}")
             rooms[line["room"]] = line["seq"]
             states.take(place, line)
         if ledger:
@@ -286,19 +294,23 @@ def check_record(
         tree.push(0, found)
         count += 1
         if line["index"] < len(known) and known[line["index"]] != found:
-            raise Wrong(f"{place}: another entry stood there before: the history was written anew")
+            raise Wrong(f"{place}: an earlier export has a different entry here, so the history was rewritten")
     states.check(settled)
     return tree, count
 
 
 def check_ends(folder: pathlib.Path, manifest: Line, known: Known) -> None:
-    """All is there that was on the record when the cluster noted the export, and no record ends a minute before another."""
+    """Checks against earlier exports that no shard's log is truncated.
+
+    Each log must have all entries from before the cluster recorded this export, and may end at most a minute before
+    another log.
+    """
     read = [(line["request_id"], micros(line["time"])) for shard in manifest["shards"] for _, line in lines(folder / f"{shard}.jsonl")]
     until = max([time - 60_000_000 for _, time in read] + [time for request, time in read if request == manifest.get("noted")])
     for shard, part in manifest["shards"].items():
         said = known.said.get((manifest["cluster"], shard), [])
         if any(index >= part["read_to"] and micros(time) <= until for index, time in said):
-            raise Wrong(f"{shard}.jsonl ends after {part['read_to']} entries, and others were there: it is of an earlier time, or its end was cut off")
+            raise Wrong(f"{shard}.jsonl ends after {part['read_to']} entries, but more existed: the file is stale or truncated")
 
 
 def check(folder: pathlib.Path, known: Known) -> str:
@@ -310,7 +322,7 @@ def check(folder: pathlib.Path, known: Known) -> str:
     whole = whole_rooms and not manifest["rooms"]
     for shard, part in manifest["shards"].items():
         if part["lines"] and shard not in manifest["proved"]:
-            raise Wrong(f"no checkpoint proves the record of shard {shard}")
+            raise Wrong(f"no checkpoint proves the audit log of shard {shard}")
     for shard in sorted(manifest["proved"], key=lambda shard: shard != META):
         path = folder / f"{shard}.jsonl"
         if shard == META and not whole:
@@ -334,16 +346,16 @@ def check(folder: pathlib.Path, known: Known) -> str:
             raise Wrong(f"{error.filename} is missing") from error
         tree.fill(size, fill)
         if (tree.size, tree.root()) != (size, root):
-            raise Wrong(f"{path.name}: its entries are not those that the nodes have signed")
+            raise Wrong(f"{path.name}: the entries do not match the signed checkpoint")
         count += entries
     if missing := ledger.voters.keys() - manifest["shards"].keys():
-        raise Wrong(f"the records of these shards are missing: {', '.join(sorted(missing))}")
+        raise Wrong(f"the audit logs of these shards are missing: {', '.join(sorted(missing))}")
     if whole and known.said:
         check_ends(folder, manifest, known)
     blackened = beside.check(folder, manifest)
-    said = f"{count} entries are what was recorded, and signed" + ("" if known.keys else " with keys that nobody named")
+    said = f"{count} entries match the audit log, and are signed" + ("" if known.keys else " with keys that were not checked against --known")
     said += f"; {blackened} of them have blackened passages, and nothing proves the rest of their texts" if blackened else ""
-    return said if whole else f"{said}; they are a choice, and not everything"
+    return said if whole else f"{said}; they are a selection, not the complete audit log"
 
 
 def main() -> None:

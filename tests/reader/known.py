@@ -1,15 +1,15 @@
-"""What whoever checks an export knows from elsewhere."""
+"""Trusted information from outside the export that is being verified."""
 
 import base64
 import json
 import pathlib
 
-# What the cluster does by itself goes on after every export.
+# Entries that the cluster adds by itself, also after every export.
 HOUSEKEEPING = {"cursor_begun", "cursor_ended", "holds_followed"}
 
 
 class Known:
-    """Keys, and what earlier exports had of records."""
+    """Trusted signing keys, and the entries of earlier exports."""
 
     def __init__(self, paths: list[str]) -> None:
         self.keys: set[bytes] = set()
@@ -17,7 +17,7 @@ class Known:
         self.said: dict[tuple[str, str], list[tuple[int, str]]] = {}
         for path in map(pathlib.Path, paths):
             if path.is_file():
-                # Lines of `hansard audit keys`: a name, four bytes, a type and the key.
+                # Each line of `hansard audit keys` has a name, a four-byte key id, a type and the key.
                 self.keys |= {base64.b64decode(line.split("+", 2)[2])[1:] for line in path.read_text().splitlines()}
                 continue
             manifest = json.loads((path / "manifest.json").read_text())

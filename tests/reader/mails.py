@@ -1,7 +1,11 @@
 #!/usr/bin/env -S python3 -B
-"""Shows the files that mails of an export hold, as any program for mail sees them (docs/comply/export-formats.md): it shares no code with Hansard.
+"""Lists the attachments of exported e-mails as a mail client sees them (docs/comply/export-formats.md). It shares no
+code with Hansard.
 
-mails.py FILE...: a line of JSON for each file in these .eml and .rsmf files. It ends with 1 if one of them is none, or names what it does not hold.
+Usage: mails.py FILE...
+
+Prints a JSON line for each attachment in these .eml and .rsmf files. Exits with status 1 if a file is malformed, or
+lists an attachment that it does not contain.
 """
 
 import email
@@ -21,7 +25,7 @@ def archived(held: bytes) -> Iterator[dict[str, Any]]:
         named = [attached for event in manifest["events"] for attached in event.get("attachments", [])]
         wanted = ["rsmf_manifest.json", *(attached["id"] for attached in named)]
         if broken or archive.namelist() != wanted:
-            sys.exit(f"the archive holds {archive.namelist()}, and should {wanted}; damaged: {broken}")
+            sys.exit(f"the archive contains {archive.namelist()}, expected {wanted}; damaged: {broken}")
         for attached in named:
             yield attached | {"held": archive.read(attached["id"]).hex()}
 
@@ -37,7 +41,7 @@ def files(path: str) -> Iterator[dict[str, Any]]:
             yield {"name": name, "type": part.get_content_type(), "held": held.hex()}
     defects = [defect for part in mail.walk() for defect in part.defects]
     if defects:
-        sys.exit(f"{path} is no sound mail: {defects}")
+        sys.exit(f"{path} is a malformed e-mail: {defects}")
 
 
 for path in sys.argv[1:]:

@@ -1,4 +1,4 @@
-"""What entries of the cluster's own record say, read by the tables of docs/comply/entry-format.md and by nothing else."""
+"""Decodes the entries of the `meta` audit log, using only the tables of docs/comply/entry-format.md."""
 
 import functools
 import pathlib
@@ -9,7 +9,7 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "comply" / "entry-
 
 @functools.cache
 def table(head: str) -> dict[str, str]:
-    """Rows of a table of the page, by their first column."""
+    """Returns the rows of a table in the format's page, by their first column."""
     rows = PAGE.read_text(encoding="utf-8").split(f"\n| {head} |", 1)[1].split("\n\n", 1)[0].splitlines()[2:]
     found = {}
     for row in rows:
@@ -20,20 +20,20 @@ def table(head: str) -> dict[str, str]:
 
 @functools.cache
 def numbers(head: str) -> dict[int, str]:
-    """What stands for each number, by one of the page's lists."""
+    """Returns the name of each number in one of the page's lists."""
     line = next(line for line in PAGE.read_text(encoding="utf-8").splitlines() if line.startswith(f"- {head}: "))
     return {int(number): said for number, said in re.findall(r"(\d+) `(\w+)`", line)}
 
 
 class Reader:
-    """Values one after the other."""
+    """Reads consecutive values from bytes."""
 
     def __init__(self, data: bytes) -> None:
         self.data = data
 
     def take(self, size: int) -> bytes:
         if size > len(self.data):
-            raise ValueError("it ends too early")
+            raise ValueError("the content is truncated")
         taken, self.data = self.data[:size], self.data[size:]
         return taken
 
@@ -56,7 +56,7 @@ class Reader:
                 return int.from_bytes(self.take({"u8": 1, "u16": 2}.get(form, 8)), "big", signed=form == "time")
             case "flag":
                 if (flag := self.take(1)[0]) > 1:
-                    raise ValueError(f"{flag} is no flag")
+                    raise ValueError(f"{flag} is not a valid flag")
                 return bool(flag)
             case "count":
                 return self.count()
@@ -70,24 +70,24 @@ class Reader:
                 return {self.count(): self.take(self.count()).hex() for _ in range(self.count())}
             case _ if form in whole:
                 return [self.read(part) for part in whole[form].split()]
-        raise ValueError(f"docs/comply/entry-format.md does not say what {form} is")
+        raise ValueError(f"docs/comply/entry-format.md does not define the type {form}")
 
 
 def said(kind: str, content: bytes) -> dict[str, object]:
-    """What an entry of this kind says, by name. Nothing may be left over."""
+    """Decodes the content of an entry of this kind into named values. Fails if bytes are left over."""
     forms = table("kind").get(kind)
     if forms is None:
-        raise ValueError(f"docs/comply/entry-format.md does not say what {kind} says")
+        raise ValueError(f"docs/comply/entry-format.md does not define the content of {kind}")
     reader = Reader(content)
     forms = forms.split(". ")[0].strip("`")
     values = {name: reader.read(form) for name, form in (part.split() for part in forms.split(",") if part.strip() != "nothing")}
     if reader.data:
-        raise ValueError(f"{len(reader.data)} bytes more than docs/comply/entry-format.md says")
+        raise ValueError(f"{len(reader.data)} bytes more than docs/comply/entry-format.md defines")
     return values
 
 
 def user_text(kind: str, values: dict) -> list[str]:
-    """The `content_text` of an entry with these values."""
+    """Returns the `content_text` of an entry with these values."""
     texts = []
     if kind in ("account_created", "account_changed", "invitation_accepted"):
         attributes = values["changes" if kind == "account_changed" else "attributes"]

@@ -1,5 +1,5 @@
-"""What is found to be wrong."""
+"""The error type for failed verifications."""
 
 
 class Wrong(Exception):
-    """Where what is wrong."""
+    """An export failed verification. The message gives the location and the problem."""
