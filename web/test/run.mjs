@@ -11,20 +11,20 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { build } from 'vite';
 import { begin, end, ended, finished, started } from './report.mjs';
 
-const BUILT = 'node_modules/.tests';
-const FIRST_VISIT = 100_000;
+const OUT_DIR = 'node_modules/.tests';
+const MAX_FIRST_VISIT_BYTES = 100_000;
 /** The size of each response's headers in bytes, as a router sends them over HTTP/1.1. */
-const HEADERS = 750;
-const [, , wanted = '', word] = process.argv;
+const HEADER_BYTES = 750;
+const [, , selection = '', word] = process.argv;
 const pattern = process.env.ONLY_TEST ? `^${process.env.ONLY_TEST.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&')}$` : word;
 begin();
 
 /** Runs a static check, which returns an error message, or an empty string on success. */
-async function holds(name, check) {
-  if (wanted !== 'lint' && !name.includes(wanted)) return;
+async function runCheck(name, check) {
+  if (selection !== 'lint' && !name.includes(selection)) return;
   started(name);
-  const fault = await check();
-  finished(name, fault ? 'failed' : 'ok', fault);
+  const problem = await check();
+  finished(name, problem ? 'failed' : 'ok', problem);
 }
 
 const command = (program, ...options) => {
@@ -41,58 +41,60 @@ const contents = folder =>
     readdirSync(folder, { recursive: true, withFileTypes: true })
       .filter(entry => entry.isFile())
       .map(({ parentPath, name }) => join(parentPath, name))
-      .map(path => [path.slice(folder.length), unpacked(path).toString('base64')]),
+      .map(path => [path.slice(folder.length), decompress(path).toString('base64')]),
   );
-const unpacked = path => {
+const decompress = path => {
   const bytes = readFileSync(path);
   if (path.endsWith('.br')) return brotliDecompressSync(bytes);
   return path.endsWith('.gz') ? gunzipSync(bytes) : bytes;
 };
 
-await holds('the types check', () => command('npx', 'tsc', '-p', '.'));
-await holds('the linter and the formatter report no problems', () =>
+await runCheck('the types check', () => command('npx', 'tsc', '-p', '.'));
+await runCheck('the linter and the formatter report no problems', () =>
   command('npx', 'biome', 'check', '--error-on-warnings', '.'),
 );
-await holds('the built files in dist match the source', async () => {
-  const anew = `${BUILT}/dist`;
-  await build({ logLevel: 'error', build: { outDir: anew, emptyOutDir: true } });
-  const [kept, made] = [contents('dist'), contents(anew)];
-  const other = [...new Set([...kept.keys(), ...made.keys()])].filter(name => kept.get(name) !== made.get(name));
-  return other.length ? `rebuild with \`make web\`: ${other.join(', ')} differ` : '';
+await runCheck('the built files in dist match the source', async () => {
+  const freshDir = `${OUT_DIR}/dist`;
+  await build({ logLevel: 'error', build: { outDir: freshDir, emptyOutDir: true } });
+  const [committed, fresh] = [contents('dist'), contents(freshDir)];
+  const differing = [...new Set([...committed.keys(), ...fresh.keys()])].filter(
+    name => committed.get(name) !== fresh.get(name),
+  );
+  return differing.length ? `rebuild with \`make web\`: ${differing.join(', ')} differ` : '';
 });
 
-await holds('the first visit transfers less than 100 kB', () => {
+await runCheck('the first visit transfers less than 100 kB', () => {
   // Counts everything that the service worker caches, with the largest language. That is more than any browser loads
   // before it shows the first room. The `writing` chunk loads after sign-in, and is not counted.
-  const kept = name => JSON.parse(new RegExp(`${name} = (.*);`).exec(readFileSync('dist/sw.js', 'utf8'))[1]);
-  const beside = ['/sw.js', '/again.js', '/manifest.webmanifest'];
+  const cached = name => JSON.parse(new RegExp(`${name} = (.*);`).exec(readFileSync('dist/sw.js', 'utf8'))[1]);
+  const uncached = ['/sw.js', '/again.js', '/manifest.webmanifest'];
   const bytesWith = words =>
-    [...kept('FILES'), ...words, ...beside].reduce((sum, path) => {
+    [...cached('FILES'), ...words, ...uncached].reduce((sum, path) => {
       const file = `dist${path === '/' ? '/index.html' : path}`;
-      return sum + HEADERS + statSync(existsSync(`${file}.br`) ? `${file}.br` : file).size;
+      return sum + HEADER_BYTES + statSync(existsSync(`${file}.br`) ? `${file}.br` : file).size;
     }, 0);
-  const bytes = Math.max(...Object.values(kept('WORDS')).map(bytesWith));
+  const bytes = Math.max(...Object.values(cached('WORDS')).map(bytesWith));
   console.log(`ℹ ${bytes} bytes`);
-  return bytes < FIRST_VISIT ? '' : 'load more code lazily: see src/page/more.ts';
+  return bytes < MAX_FIRST_VISIT_BYTES ? '' : 'load more code lazily: see src/page/more.ts';
 });
 
 const tests = readdirSync('test', { recursive: true })
   .map(name => `test/${name}`)
-  .filter(name => name.endsWith('.test.ts') && name.includes(wanted))
+  .filter(name => name.endsWith('.test.ts') && name.includes(selection))
   // These tests need a sample company, which tests/company/check.py creates.
   .filter(name => process.env.COMPANY || !name.startsWith('test/company/'))
   // These tests start nine processes and take minutes.
-  .filter(name => wanted === 'offices' || !name.startsWith('test/offices/'));
+  .filter(name => selection === 'offices' || !name.startsWith('test/offices/'));
 if (tests.length) {
   const input = Object.fromEntries(tests.map(path => [path.slice('test/'.length, -'.ts'.length), path]));
   const output = { entryFileNames: '[name].mjs', chunkFileNames: 'shared/[name]-[hash].mjs' };
-  rmSync(`${BUILT}/run`, { recursive: true, force: true });
+  rmSync(`${OUT_DIR}/run`, { recursive: true, force: true });
   await build({
     configFile: false,
     logLevel: 'error',
-    build: { ssr: true, outDir: `${BUILT}/run`, rolldownOptions: { input, output } },
+    build: { ssr: true, outDir: `${OUT_DIR}/run`, rolldownOptions: { input, output } },
   });
-  const files = Object.keys(input).map(name => `${BUILT}/run/${name}.mjs`);
+  const files = Object.keys(input).map(name => `${OUT_DIR}/run/${name}.mjs`);
   // A browser's child processes still write to its profile shortly after it exits, so all profiles are removed at the
   // end instead of by each test.
   const scratch = mkdtempSync(join(tmpdir(), 'hansard-'));

@@ -6,38 +6,38 @@ import { test } from 'node:test';
 import type { AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
-import { hears, lateFrames, type People } from './people.ts';
+import { delayFrames, type People, waitForMessage } from './people.ts';
 
 declare const axe: { run(): Promise<AxeResults> };
 
-export async function faultsOf(page: Page): Promise<string[]> {
+export async function accessibilityViolations(page: Page): Promise<string[]> {
   // User names load shortly after their ids.
   await page.waitForFunction(() =>
     [...document.querySelectorAll('.room-link')].every(link => link.textContent?.trim()),
   );
   await page.evaluate(readFileSync('node_modules/axe-core/axe.min.js', 'utf8'));
   const { violations } = await page.evaluate(() => axe.run());
-  const grave = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
-  return grave.map(({ id, nodes }) => `${new URL(page.url()).pathname}: ${id}: ${nodes[0]?.html}`);
+  const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
+  return serious.map(({ id, nodes }) => `${new URL(page.url()).pathname}: ${id}: ${nodes[0]?.html}`);
 }
 
-export function access(world: () => { cluster: Cluster; people: People }): void {
+export function accessibility(world: () => { cluster: Cluster; people: People }): void {
   test('axe finds no serious violations in the light or dark theme', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('access', ['alice', 'bob'], { topic: 'For all' });
-    await cluster.say('bob', room, 'Some **text**, `code`\n\n```\nlines\n```');
-    const found: string[] = [];
+    const room = await cluster.createRoom('access', ['alice', 'bob'], { topic: 'For all' });
+    await cluster.send('bob', room, 'Some **text**, `code`\n\n```\nlines\n```');
+    const violations: string[] = [];
     for (const colorScheme of ['light', 'dark'] as const) {
-      const page = await people.sit('alice', { path: `/rooms/${room}`, colorScheme });
-      await hears(page, 'Some text');
+      const page = await people.openAs('alice', { path: `/rooms/${room}`, colorScheme });
+      await waitForMessage(page, 'Some text');
       await page.locator('.message').hover();
-      found.push(...(await faultsOf(page)));
+      violations.push(...(await accessibilityViolations(page)));
       await page.getByRole('button', { name: '2 members' }).click();
       await page.locator('.people li').nth(1).waitFor();
       await page.keyboard.press('Control+k');
       await page.getByRole('dialog').getByRole('option').first().waitFor();
-      found.push(...(await faultsOf(page)));
-      const others = [
+      violations.push(...(await accessibilityViolations(page)));
+      const otherPaths = [
         '/browse',
         '/search?text=for',
         '/settings',
@@ -49,71 +49,71 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
         '/record/proofs',
         '/rooms/nowhere',
       ];
-      for (const path of others) {
+      for (const path of otherPaths) {
         await page.goto(path);
         await page.locator('.content h1, .content h2').first().waitFor();
         await page.locator('.loading').waitFor({ state: 'detached' });
         await page.locator(`.room-link[href="/rooms/${room}"]`).waitFor();
-        found.push(...(await faultsOf(page)));
+        violations.push(...(await accessibilityViolations(page)));
       }
       await page.context().close();
     }
-    const nobody = await people.sit('');
-    await nobody.locator('.sign-in h1').waitFor();
-    found.push(...(await faultsOf(nobody)));
-    await nobody.context().close();
-    assert.deepEqual(found, []);
+    const signedOut = await people.openAs('');
+    await signedOut.locator('.sign-in h1').waitFor();
+    violations.push(...(await accessibilityViolations(signedOut)));
+    await signedOut.context().close();
+    assert.deepEqual(violations, []);
   });
 
   test('sign-in, navigation, reactions and replies work by keyboard and screen reader', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('keyboard', ['carol', 'bob']);
-    for (const text of ['first', 'second', 'see https://example.com']) await cluster.say('bob', room, text);
-    const carol = await people.sit('', { prepare: lateFrames });
+    const room = await cluster.createRoom('keyboard', ['carol', 'bob']);
+    for (const text of ['first', 'second', 'see https://example.com']) await cluster.send('bob', room, text);
+    const carol = await people.openAs('', { prepare: delayFrames });
     const press = async (...keys: string[]): Promise<void> => {
       for (const key of keys) await carol.keyboard.press(key);
     };
-    const isAt = (selector: string, hasText = ''): Promise<void> =>
+    const waitForFocus = (selector: string, hasText = ''): Promise<void> =>
       carol.locator(`${selector}:focus`, { hasText }).waitFor();
     await carol.getByText('Continue as carol').waitFor();
     await press('Tab', 'Tab', 'Tab');
-    await isAt('button', 'Continue as carol');
+    await waitForFocus('button', 'Continue as carol');
     await press('Enter');
     await carol.locator(`.room-link[href="/rooms/${room}"]`).waitFor();
     // The page automatically opens one of her rooms, possibly this one.
-    await isAt('textarea');
+    await waitForFocus('textarea');
     await press('Control+k');
-    await isAt('[role=combobox]');
+    await waitForFocus('[role=combobox]');
     await carol.keyboard.type('keyb');
     await carol.getByRole('option', { name: 'keyboard' }).waitFor();
     await press('Enter');
-    await hears(carol, 'example.com');
-    await isAt('textarea');
+    await waitForMessage(carol, 'example.com');
+    await waitForFocus('textarea');
     await press('Shift+Tab');
-    await isAt('.message', 'example.com');
+    await waitForFocus('.message', 'example.com');
     await press('ArrowUp');
-    await isAt('.message', 'second');
+    await waitForFocus('.message', 'second');
     await press('Enter');
-    await isAt('.tools button');
+    await waitForFocus('.tools button');
     await press('ArrowRight', 'Enter');
     await carol.getByRole('button', { name: '✅ 1' }).waitFor();
     assert.equal(await carol.locator('.reactions button').count(), 1, 'focusing the toolbar activates no button');
     await press('End', 'Enter');
-    await isAt('[role=menuitem]', 'Pin');
+    await waitForFocus('[role=menuitem]', 'Pin');
     await press('Escape', 'Escape');
-    await isAt('.message', 'second');
+    await waitForFocus('.message', 'second');
 
     // Controls inside a message are also reachable.
     await press('ArrowLeft');
-    await isAt('.reactions button');
+    await waitForFocus('.reactions button');
     await press('Escape', 'Enter');
-    await isAt('.tools button');
+    await waitForFocus('.tools button');
     await press('End', 'ArrowLeft', 'Enter');
-    await isAt('.thread textarea');
+    await waitForFocus('.thread textarea');
     await carol.keyboard.type('by keyboard only\n');
     await carol.getByRole('button', { name: '1 reply' }).waitFor();
     await press('Escape');
-    await isAt('.room-main .message', 'second');
+    await waitForFocus('.room-main .message', 'second');
 
     const tree = await carol.getByRole('main').ariaSnapshot();
     for (const line of [
@@ -126,7 +126,7 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
     ])
       assert.match(tree, line);
     assert.equal(await carol.locator('main [aria-live]').innerText(), '', 'existing messages are not announced');
-    await cluster.say('bob', room, '24. Dezember: **closed**');
+    await cluster.send('bob', room, '24. Dezember: **closed**');
     await carol.locator('[aria-live]', { hasText: 'bob: 24. Dezember: closed' }).waitFor();
     await carol.context().close();
   });

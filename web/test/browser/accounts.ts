@@ -6,7 +6,7 @@ import type { People } from './people.ts';
 export function accounts(world: () => { cluster: Cluster; people: People }): void {
   test('a busy status and its message are shown in the user’s DM', async () => {
     const { cluster, people } = world();
-    const bob = await people.sit('bob', { path: '/settings', router: 1 });
+    const bob = await people.openAs('bob', { path: '/settings', router: 1 });
     // Until the account has loaded, the menu only sets the status and does not ask for details.
     await bob.getByLabel('Time zone').waitFor();
     await bob.getByRole('button', { name: 'bob' }).click();
@@ -16,16 +16,16 @@ export function accounts(world: () => { cluster: Cluster; people: People }): voi
     await bob.locator('.own-button').getByText('Busy').waitFor();
     await bob.context().close();
 
-    const person = await cluster.person('bob');
+    const person = await cluster.personId('bob');
     const { room } = await cluster.call<{ room: { id: string } }>('alice', 'RoomService/OpenDirectRoom', { person });
-    const alice = await people.sit('alice', { path: `/rooms/${room.id}` });
+    const alice = await people.openAs('alice', { path: `/rooms/${room.id}` });
     await alice.getByText('Busy · On site').first().waitFor();
     await alice.context().close();
   });
 
   test('a new token is limited to chat unless full access is selected', async () => {
     const { cluster, people } = world();
-    const page = await people.sit('tilda', { path: '/settings' });
+    const page = await people.openAs('tilda', { path: '/settings' });
     for (const label of ['limited', 'full']) {
       await page.getByRole('button', { name: 'New token' }).click();
       const dialog = page.getByRole('dialog');

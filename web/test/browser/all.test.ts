@@ -1,7 +1,7 @@
 // All browser tests share one cluster and one browser, because starting them takes longer than most tests.
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { access } from './access.ts';
+import { accessibility } from './access.ts';
 import { accounts } from './accounts.ts';
 import { clocks } from './clocks.ts';
 import { Cluster } from './cluster.ts';
@@ -10,20 +10,20 @@ import { faults } from './faults.ts';
 import { files } from './files.ts';
 import { firefox } from './firefox.ts';
 import { guests } from './guests.ts';
-import { hands } from './hands.ts';
-import { hidden } from './hidden.ts';
+import { input } from './hands.ts';
+import { hiddenTab } from './hidden.ts';
 import { load } from './load.ts';
-import { lost } from './lost.ts';
-import { manager } from './manager.ts';
+import { lostResources } from './lost.ts';
+import { administration } from './manager.ts';
 import { notifications } from './notifications.ts';
 import { People } from './people.ts';
-import { pictures } from './pictures.ts';
-import { erasure, notice, record } from './record.ts';
+import { screenshots } from './pictures.ts';
+import { audit, erasure, notice } from './record.ts';
 import { reviews } from './reviews.ts';
 import { saved } from './saved.ts';
 import { search } from './search.ts';
 import { signIn } from './sign-in.ts';
-import { talk } from './talk.ts';
+import { messaging } from './talk.ts';
 import { threads } from './threads.ts';
 import { touch } from './touch.ts';
 import { webkit } from './webkit.ts';
@@ -32,7 +32,7 @@ let cluster: Cluster;
 let people: People;
 const world = () => ({ cluster, people });
 /** Tests that can run in any order. Each file exports one function that declares its tests. */
-const features = import.meta.glob<Record<string, (given: typeof world) => void>>('./features/*.ts', { eager: true });
+const features = import.meta.glob<Record<string, (getWorld: typeof world) => void>>('./features/*.ts', { eager: true });
 
 describe('in the browser', () => {
   before(async () => {
@@ -47,13 +47,13 @@ describe('in the browser', () => {
     describe('background tests', { concurrency: 1 }, () => {
       firefox(world);
       webkit(world);
-      lost(world);
-      hidden(world);
+      lostResources(world);
+      hiddenTab(world);
     });
     describe('foreground tests', { concurrency: 1 }, () => {
-      pictures(world);
-      talk(world);
-      hands(world);
+      screenshots(world);
+      messaging(world);
+      input(world);
       touch(world);
       clocks(world);
       notifications(world);
@@ -63,20 +63,20 @@ describe('in the browser', () => {
       search(world);
       accounts(world);
       signIn(world);
-      access(world);
+      accessibility(world);
       for (const declare of Object.values(features).flatMap(Object.values)) declare(world);
       load(world);
     });
   });
   describe('with process failures', () => faults(world));
   describe('policy and compliance', { concurrency: 1 }, () => {
-    record(world);
+    audit(world);
     erasure(world);
     contacts(world);
-    manager(world);
+    administration(world);
     guests(world);
     reviews(world);
     notice(world);
   });
-  test('no page reported an error', () => assert.deepEqual(people.faults, []));
+  test('no page reported an error', () => assert.deepEqual(people.errors, []));
 });

@@ -2,20 +2,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { hears, type People } from './people.ts';
+import { type People, waitForMessage } from './people.ts';
 
 const HOUR_MS = 3_600_000;
 
 export function clocks(world: () => { cluster: Cluster; people: People }): void {
   test('dates and status expiry are correct when the local clock is days behind', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('clocks', ['cleo', 'bob']);
-    const cleo = await people.sit('cleo', {
+    const room = await cluster.createRoom('clocks', ['cleo', 'bob']);
+    const cleo = await people.openAs('cleo', {
       path: `/rooms/${room}`,
       prepare: page => page.clock.install({ time: Date.now() - 72 * HOUR_MS }),
     });
-    await cluster.say('bob', room, 'good night');
-    await hears(cleo, 'good night');
+    await cluster.send('bob', room, 'good night');
+    await waitForMessage(cleo, 'good night');
     await cleo.getByRole('button', { name: 'Attach files' }).waitFor();
     await cleo.locator('.own-button').click();
     await cleo.getByRole('menuitemradio', { name: 'Busy' }).click();
@@ -37,7 +37,7 @@ export function clocks(world: () => { cluster: Cluster; people: People }): void 
         post.call(this, message);
       };
     };
-    const alice = await world().people.sit('alice', {
+    const alice = await world().people.openAs('alice', {
       path: '/drafts',
       prepare: page => Promise.all([page.clock.install(), page.addInitScript(recordCalls)]),
     });
@@ -60,7 +60,7 @@ export function clocks(world: () => { cluster: Cluster; people: People }): void 
     const { cluster, people } = world();
     for (const timeZone of ['Asia/Kolkata', 'UTC']) {
       await cluster.call('cleo', 'PersonService/SetProfile', { name: 'Cleo', timeZone });
-      const cleo = await people.sit('cleo', { path: '/settings' });
+      const cleo = await people.openAs('cleo', { path: '/settings' });
       await cleo.getByRole('button', { name: /^Cleo/ }).waitFor();
       assert.equal(await cleo.getByLabel('Time zone').inputValue(), timeZone);
       await cleo.context().close();

@@ -8,13 +8,13 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { preview } from 'vite';
 import type { EventJson } from '../../src/shared/messages.ts';
-import { type Company, startCompany, startRouter } from './company.ts';
+import { type Router, startRouter, startSignInRouter } from './company.ts';
 
-const PATIENCE_MS = 30_000;
-const AGAIN_MS = 500;
-const AT_ONCE = 40;
+const TIMEOUT_MS = 30_000;
+const RETRY_MS = 500;
+const BATCH_SIZE = 40;
 
-interface Ready {
+interface ReadyFile {
   routers: { name: string; ws: string }[];
   /** Room ids by name. Only present in a cluster with offices. */
   rooms?: Record<string, string>;
@@ -29,48 +29,48 @@ export class Cluster {
     private readonly child: ChildProcess,
     private readonly folder: string,
     private readonly data: string,
-    private readonly ready: Ready,
-    private readonly pages: Served[],
+    private readonly ready: ReadyFile,
+    private readonly pages: PageServer[],
   ) {}
 
   /** Starts a cluster in `dataDir`, or in a new temporary directory. */
-  static async start(given?: string, more: string[] = []): Promise<Cluster> {
+  static async start(dataDir?: string, extraFlags: string[] = []): Promise<Cluster> {
     const folder = mkdtempSync(join(tmpdir(), 'hansard-web-'));
     const file = join(folder, 'ready.json');
-    const data = given ?? join(folder, 'data');
-    const options = ['dev', '--data', data, '--ready-file', file, '--exit-with-parent', ...more];
+    const data = dataDir ?? join(folder, 'data');
+    const options = ['dev', '--data', data, '--ready-file', file, '--exit-with-parent', ...extraFlags];
     const child = spawn(program, options, { stdio: ['pipe', 'ignore', 'inherit'] });
-    const ended = once(child, 'exit').then(() => Promise.reject(new Error('the cluster exited')));
-    ended.catch(() => undefined);
-    await Promise.race([appears(folder, file), ended]);
-    const ready = JSON.parse(readFileSync(file, 'utf8')) as Ready;
-    const pages = await Promise.all(ready.routers.map(({ ws }) => pageOf(httpOf(ws))));
+    const exited = once(child, 'exit').then(() => Promise.reject(new Error('the cluster exited')));
+    exited.catch(() => undefined);
+    await Promise.race([waitForFile(folder, file), exited]);
+    const ready = JSON.parse(readFileSync(file, 'utf8')) as ReadyFile;
+    const pages = await Promise.all(ready.routers.map(({ ws }) => servePage(toHttpUrl(ws))));
     return new Cluster(child, folder, data, ready, pages);
   }
 
   /** Returns the web client's URL at a router: 0 is in Boston, 1 in Denver, and 2 (only with offices) in Bangalore. */
-  address(router: 0 | 1 | 2): string {
+  pageUrl(router: 0 | 1 | 2): string {
     return this.pages[router]?.address ?? '';
   }
 
   /** Starts an extra router with a company's sign-in methods enabled. */
-  company(name: string, settings: Record<string, string> = {}): Promise<Company> {
-    return startCompany(join(this.data, 'dev/router1.toml'), name, settings);
+  startSignInRouter(name: string, settings: Record<string, string> = {}): Promise<Router> {
+    return startSignInRouter(join(this.data, 'dev/router1.toml'), name, settings);
   }
 
   /** Starts an extra router with the first router's settings, overridden by `flags`. */
-  routerWith(flags: Record<string, string>): Promise<Company> {
+  startRouter(flags: Record<string, string>): Promise<Router> {
     return startRouter(join(this.data, 'dev/router1.toml'), flags);
   }
 
   /** Returns a router's base URL for API calls. */
-  router(router: 0 | 1): string {
-    return httpOf(this.ready.routers[router]?.ws ?? '');
+  routerUrl(router: 0 | 1): string {
+    return toHttpUrl(this.ready.routers[router]?.ws ?? '');
   }
 
   /** `kill` simulates a crash of the named process. `restart` starts the process again and waits until it is ready. */
-  command(act: 'kill' | 'restart', name: string): void {
-    execFileSync(program, ['dev', act, name, '--data', this.data], { stdio: 'ignore' });
+  controlProcess(action: 'kill' | 'restart', name: string): void {
+    execFileSync(program, ['dev', action, name, '--data', this.data], { stdio: 'ignore' });
   }
 
   /** Waits until all running nodes and routers have applied every acknowledged write. */
@@ -79,24 +79,24 @@ export class Cluster {
   }
 
   /** Isolates (`cut`), reconnects (`join`) or destroys (`burn`) an office. Requires a cluster with offices. */
-  line(act: 'cut' | 'join' | 'burn', office: string): void {
-    const quiet = act === 'cut' ? ['--quiet'] : [];
-    execFileSync(program, ['dev', act, office, ...quiet, '--data', this.data], { stdio: 'ignore' });
+  controlOffice(action: 'cut' | 'join' | 'burn', office: string): void {
+    const quiet = action === 'cut' ? ['--quiet'] : [];
+    execFileSync(program, ['dev', action, office, ...quiet, '--data', this.data], { stdio: 'ignore' });
   }
 
   /** Returns the id of a predefined room. Requires a cluster with offices. */
-  roomCalled(name: string): string {
+  roomId(name: string): string {
     return this.ready.rooms?.[name] ?? '';
   }
 
   token(person: string): string {
-    const known = this.tokens.get(person);
-    if (known) return known;
-    const said = execFileSync(program, ['dev', 'env', person, '--data', this.data], {
+    const cached = this.tokens.get(person);
+    if (cached) return cached;
+    const output = execFileSync(program, ['dev', 'env', person, '--data', this.data], {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
     });
-    const token = /HANSARD_TOKEN='?([\w.-]+)/.exec(said)?.[1] ?? '';
+    const token = /HANSARD_TOKEN='?([\w.-]+)/.exec(output)?.[1] ?? '';
     this.tokens.set(person, token);
     return token;
   }
@@ -111,51 +111,51 @@ export class Cluster {
    * Calls an API method as the given user, adding a request id to writes. An overloaded router may return 503 for a
    * while, so the call is retried with the same id.
    */
-  async call<Answer>(person: string, method: string, body: object = {}): Promise<Answer> {
+  async call<Result>(person: string, method: string, body: object = {}): Promise<Result> {
     const isRead = /\/(Get|List|Find|Search)/.test(method);
-    const asked = {
+    const request = {
       method: 'POST',
       headers: { authorization: `Bearer ${this.token(person)}` },
       body: JSON.stringify({ ...(isRead ? {} : { requestId: crypto.randomUUID() }), ...body }),
     };
-    const until = Date.now() + PATIENCE_MS;
-    let answer = await fetch(`${this.router(1)}/v1/call/${method}`, asked);
-    while (answer.status === 503 && Date.now() < until) {
-      await wait(AGAIN_MS);
-      answer = await fetch(`${this.router(1)}/v1/call/${method}`, asked);
+    const deadline = Date.now() + TIMEOUT_MS;
+    let response = await fetch(`${this.routerUrl(1)}/v1/call/${method}`, request);
+    while (response.status === 503 && Date.now() < deadline) {
+      await wait(RETRY_MS);
+      response = await fetch(`${this.routerUrl(1)}/v1/call/${method}`, request);
     }
-    const said = (await answer.json()) as Answer & { message?: string };
-    if (!answer.ok) throw new Error(`${method} as ${person}: ${said.message}`);
-    return said;
+    const result = (await response.json()) as Result & { message?: string };
+    if (!response.ok) throw new Error(`${method} as ${person}: ${result.message}`);
+    return result;
   }
 
-  async person(name: string): Promise<string> {
+  async personId(name: string): Promise<string> {
     const { people } = await this.call<{ people: { id: string }[] }>(name, 'PersonService/GetPeople');
     return people[0]?.id ?? '';
   }
 
   /** Creates a room that the first user owns, invites the other users, and returns the room's id. */
-  async room(name: string, people: string[], more: object = {}): Promise<string> {
+  async createRoom(name: string, people: string[], fields: object = {}): Promise<string> {
     const [owner = '', ...others] = people;
-    const body = { name, visibility: 'VISIBILITY_PUBLIC', ...more };
+    const body = { name, visibility: 'VISIBILITY_PUBLIC', ...fields };
     const { room } = await this.call<{ room: { id: string } }>(owner, 'RoomService/CreateRoom', body);
     for (const other of others) {
-      await this.call(owner, 'RoomService/InviteMember', { room: room.id, person: await this.person(other) });
+      await this.call(owner, 'RoomService/InviteMember', { room: room.id, person: await this.personId(other) });
     }
     return room.id;
   }
 
-  async say(person: string, room: string, text: string): Promise<number> {
+  async send(person: string, room: string, text: string): Promise<number> {
     const body = { room, text };
     const { commit } = await this.call<{ commit: { seq: string } }>(person, 'MessageService/SendMessage', body);
     return Number(commit.seq);
   }
 
   /** Sends `count` numbered messages concurrently, so their order is arbitrary. */
-  async fill(person: string, room: string, word: string, count: number): Promise<void> {
-    for (let at = 0; at < count; at += AT_ONCE) {
-      const length = Math.min(AT_ONCE, count - at);
-      await Promise.all(Array.from({ length }, (_, on) => this.say(person, room, `${word} ${at + on}`)));
+  async sendMany(person: string, room: string, word: string, count: number): Promise<void> {
+    for (let start = 0; start < count; start += BATCH_SIZE) {
+      const length = Math.min(BATCH_SIZE, count - start);
+      await Promise.all(Array.from({ length }, (_, offset) => this.send(person, room, `${word} ${start + offset}`)));
     }
   }
 
@@ -165,16 +165,16 @@ export class Cluster {
   }
 
   /** Waits until a search finds the text in the room. The search index lags slightly behind the audit log. */
-  async indexed(person: string, room: string, text: string): Promise<void> {
+  async waitIndexed(person: string, room: string, text: string): Promise<void> {
     const body = { text, rooms: [room] };
     while (!(await this.call<{ hits?: object[] }>(person, 'SearchService/SearchMessages', body)).hits?.length)
-      await wait(AGAIN_MS);
+      await wait(RETRY_MS);
   }
 
   /** Returns the user's number of unread messages in the room. */
-  async unread(person: string, room: string): Promise<number> {
-    type Answer = { unread: { messages?: string }[] };
-    const { unread } = await this.call<Answer>(person, 'MessageService/ListUnread', { rooms: [room] });
+  async unreadCount(person: string, room: string): Promise<number> {
+    type Result = { unread: { messages?: string }[] };
+    const { unread } = await this.call<Result>(person, 'MessageService/ListUnread', { rooms: [room] });
     return Number(unread[0]?.messages ?? 0);
   }
 
@@ -182,26 +182,26 @@ export class Cluster {
    * Waits until the user has no unread messages in the room. A page only sends its read mark once the list has stopped
    * scrolling.
    */
-  async readToEnd(person: string, room: string): Promise<void> {
-    const until = Date.now() + PATIENCE_MS;
-    while ((await this.unread(person, room)) > 0) {
-      if (Date.now() > until) throw new Error(`${person} still has unread messages in ${room}`);
-      await wait(AGAIN_MS);
+  async waitUntilRead(person: string, room: string): Promise<void> {
+    const deadline = Date.now() + TIMEOUT_MS;
+    while ((await this.unreadCount(person, room)) > 0) {
+      if (Date.now() > deadline) throw new Error(`${person} still has unread messages in ${room}`);
+      await wait(RETRY_MS);
     }
   }
 
   async stop(): Promise<void> {
-    const ended = once(this.child, 'exit');
+    const exited = once(this.child, 'exit');
     this.child.stdin?.end();
-    await ended;
+    await exited;
     await Promise.all(this.pages.map(page => page.close()));
     rmSync(this.folder, { recursive: true, force: true });
   }
 }
 
-const httpOf = (ws: string): string => ws.replace(/^ws/, 'http').replace('/v1/connect', '');
+const toHttpUrl = (ws: string): string => ws.replace(/^ws/, 'http').replace('/v1/connect', '');
 
-interface Served {
+interface PageServer {
   address: string;
   close(): Promise<void>;
 }
@@ -210,14 +210,14 @@ interface Served {
  * Returns the URL of the web client. With FRESH=1, a preview server serves the current `dist` instead of the copy in
  * the binary, so no Rust build is needed.
  */
-export async function pageOf(router: string): Promise<Served> {
+export async function servePage(router: string): Promise<PageServer> {
   if (!process.env.FRESH) return { address: router, close: () => Promise.resolve() };
   const proxy = { '/v1': { target: router, ws: true } };
   const server = await preview({ logLevel: 'silent', preview: { host: '127.0.0.1', port: 0, proxy } });
   return { address: server.resolvedUrls?.local[0] ?? '', close: () => server.close() };
 }
 
-async function appears(folder: string, file: string): Promise<void> {
+async function waitForFile(folder: string, file: string): Promise<void> {
   const changes = watch(folder);
   try {
     while (!existsSync(file)) await once(changes, 'change');

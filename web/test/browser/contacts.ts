@@ -4,14 +4,14 @@
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
-import { button, pick } from './sidebar.ts';
+import { button, pickUser } from './sidebar.ts';
 
 /** Activates a policy, which stays in force for all later tests. */
 export function contacts(world: () => { cluster: Cluster; people: People }): void {
   test('users separated by the policy can message each other after approval', async () => {
     const { cluster, people } = world();
     cluster.makeOperator('olga');
-    const [pia = '', quinn = ''] = await Promise.all(['pia', 'quinn', 'olga'].map(name => cluster.person(name)));
+    const [pia = '', quinn = ''] = await Promise.all(['pia', 'quinn', 'olga'].map(name => cluster.personId(name)));
     const text = `
       [segments.sales]
       people = ["${pia}"]
@@ -22,9 +22,9 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
       between = ["sales"]
       and = ["research"]
       note = "Research is busy this month."`;
-    const room = await cluster.room('all of us', ['alice', 'pia', 'quinn']);
-    await cluster.say('quinn', room, 'Here I am');
-    const alice = await people.sit('alice', { path: '/rules' });
+    const room = await cluster.createRoom('all of us', ['alice', 'pia', 'quinn']);
+    await cluster.send('quinn', room, 'Here I am');
+    const alice = await people.openAs('alice', { path: '/rules' });
     await alice.getByRole('button', { name: 'Create policy' }).click();
     await alice.getByRole('textbox', { name: 'Policy text' }).fill(text);
     await alice.getByRole('button', { name: 'Preview impact' }).click();
@@ -37,7 +37,7 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     await alice.goBack();
     await alice.getByRole('button', { name: 'Submit for approval' }).click();
     await alice.getByText('Proposed, not active').waitFor();
-    const olga = await people.sit('olga', { path: '/people' });
+    const olga = await people.openAs('olga', { path: '/people' });
     await olga.getByRole('link', { name: 'View details' }).click();
     await olga.getByText('Research is busy').waitFor();
     await olga.getByRole('button', { name: 'Approve', exact: true }).click();
@@ -45,15 +45,15 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     await olga.getByRole('button', { name: 'Show users no longer covered' }).click();
     await olga.getByText('no user has left a group or zone').waitFor();
 
-    const seller = await people.sit('pia', { path: `/rooms/${room}` });
+    const seller = await people.openAs('pia', { path: `/rooms/${room}` });
     await seller.getByRole('button', { name: '2 members' }).waitFor();
     await seller.getByText('quinn was removed from this room by company policy').waitFor();
-    const parted = await people.sit('quinn', { path: `/rooms/${room}` });
-    await parted.getByText('Here I am').waitFor();
-    await parted.getByText('You are no longer a member of this room').waitFor();
+    const removed = await people.openAs('quinn', { path: `/rooms/${room}` });
+    await removed.getByText('Here I am').waitFor();
+    await removed.getByText('You are no longer a member of this room').waitFor();
     // A third user cannot add both of them to one group DM either.
     await button(olga, 'New message').click();
-    for (const name of ['pia', 'quinn', 'alice']) await pick(olga, name);
+    for (const name of ['pia', 'quinn', 'alice']) await pickUser(olga, name);
     await button(olga, 'Start conversation').click();
     const leftOut = olga.getByRole('dialog', { name: "Some people couldn't be added" });
     await leftOut
@@ -82,6 +82,6 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     await inRoom.waitFor({ state: 'detached' });
     await seller.getByRole('button', { name: 'Message', exact: true }).click();
     await seller.getByRole('textbox', { name: 'Message quinn' }).waitFor();
-    await Promise.all([alice, olga, seller, parted].map(page => page.context().close()));
+    await Promise.all([alice, olga, seller, removed].map(page => page.context().close()));
   });
 }

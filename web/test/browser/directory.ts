@@ -13,7 +13,7 @@ export async function provision(cluster: Cluster, kind: 'User' | 'Group', fields
     expires,
     scopes: ['provision'],
   });
-  const answer = await fetch(`${cluster.router(0)}/scim/v2/${kind}s`, {
+  const response = await fetch(`${cluster.routerUrl(0)}/scim/v2/${kind}s`, {
     method: 'POST',
     headers: {
       authorization: `Bearer hansard_${secret.toString('base64url')}`,
@@ -21,5 +21,5 @@ export async function provision(cluster: Cluster, kind: 'User' | 'Group', fields
     },
     body: JSON.stringify({ schemas: [`urn:ietf:params:scim:schemas:core:2.0:${kind}`], ...fields }),
   });
-  assert.equal(answer.status, 201, await answer.text());
+  assert.equal(response.status, 201, await response.text());
 }

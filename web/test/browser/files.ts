@@ -3,10 +3,10 @@ import { createHash, randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { field, type People, write } from './people.ts';
+import { composer, type People, sendMessage } from './people.ts';
 
 /** Large enough to be uploaded in several parts. */
-const LARGE = 9 * 1024 * 1024;
+const LARGE_BYTES = 9 * 1024 * 1024;
 
 const hash = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
@@ -14,7 +14,7 @@ const hash = (bytes: Buffer): string => createHash('sha256').update(bytes).diges
  * Runs in the page, and resolves once all pending writes to the file store are done. An IndexedDB read waits for
  * earlier writes.
  */
-const filesAreStored = (): Promise<void> =>
+const waitForFileStore = (): Promise<void> =>
   new Promise((resolve, reject) => {
     const opening = indexedDB.open('hansard-files');
     opening.onerror = () => reject(opening.error);
@@ -29,9 +29,12 @@ const filesAreStored = (): Promise<void> =>
 export function files(world: () => { cluster: Cluster; people: People }): void {
   test('uploads resume after a network failure and a reload, then send their message', async () => {
     const { cluster, people } = world();
-    const path = `/rooms/${await cluster.room('files', ['alice', 'bob'])}`;
-    const [alice, bob] = await Promise.all([people.sit('alice', { path }), people.sit('bob', { path, router: 1 })]);
-    const large = randomBytes(LARGE);
+    const path = `/rooms/${await cluster.createRoom('files', ['alice', 'bob'])}`;
+    const [alice, bob] = await Promise.all([
+      people.openAs('alice', { path }),
+      people.openAs('bob', { path, router: 1 }),
+    ]);
+    const large = randomBytes(LARGE_BYTES);
     const picture = await readFile('test/pictures/rooms-phone.png');
 
     const isPart = (method: string): boolean => method === 'PATCH';
@@ -44,22 +47,22 @@ export function files(world: () => { cluster: Cluster; people: People }): void {
         { name: 'site.png', mimeType: 'image/png', buffer: picture },
       ]);
     await alice.getByText('Waiting for connection').first().waitFor();
-    await write(alice, 'The plan, and how it looks');
+    await sendMessage(alice, 'The plan, and how it looks');
     await alice.getByText('Sends when the upload finishes').waitFor();
-    await alice.evaluate(filesAreStored);
+    await alice.evaluate(waitForFileStore);
     await alice.reload();
     await alice.getByText('Sends when the upload finishes').waitFor();
-    assert.equal(await field(alice).inputValue(), 'The plan, and how it looks');
+    assert.equal(await composer(alice).inputValue(), 'The plan, and how it looks');
     await alice.unroute('**/v1/files/*');
 
     await bob.getByRole('img', { name: 'site.png' }).waitFor();
     await bob.locator('.message', { hasText: 'The plan, and how it looks' }).waitFor();
-    const saved = bob.waitForEvent('download');
+    const downloadStarted = bob.waitForEvent('download');
     await bob.getByRole('button', { name: 'Download plan.bin' }).click();
-    const got = await saved;
-    assert.equal(got.suggestedFilename(), 'plan.bin');
-    assert.equal(hash(await readFile(await got.path())), hash(large));
-    assert.equal(await field(alice).inputValue(), '');
+    const download = await downloadStarted;
+    assert.equal(download.suggestedFilename(), 'plan.bin');
+    assert.equal(hash(await readFile(await download.path())), hash(large));
+    assert.equal(await composer(alice).inputValue(), '');
 
     // The room's file list shows the files until their message is deleted.
     await bob.getByRole('button', { name: 'Shared files', exact: true }).click();

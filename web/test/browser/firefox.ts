@@ -15,26 +15,26 @@ import type { Cluster } from './cluster.ts';
 
 const FIREFOX = process.env.FIREFOX ?? '/usr/bin/firefox-esr';
 /** Generous, because the machine may be overloaded. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const [ENTER, UP] = ['\uE007', '\uE013'];
 const MESSAGE = '.message[data-seq]';
 
 /** Node 20 has no WebSocket client, so the tests use the one bundled with Playwright. */
-type Socket = { on(event: string, heard: (data: Buffer) => void): void; send(text: string): void };
+type Socket = { on(event: string, listener: (data: Buffer) => void): void; send(text: string): void };
 const { ws } = createRequire(`${process.cwd()}/package.json`)('playwright-core/lib/utilsBundle') as {
   ws: new (address: string) => Socket;
 };
 
 interface Firefox {
-  go(address: string): Promise<unknown>;
+  navigate(address: string): Promise<unknown>;
   evaluate(expression: string): Promise<string>;
-  shows(selector: string, text?: string): Promise<{ x: number; y: number }>;
+  waitFor(selector: string, text?: string): Promise<{ x: number; y: number }>;
   click(selector: string, text?: string): Promise<void>;
   type(text: string): Promise<void>;
   close(): void;
 }
 
-export const noFirefox = !existsSync(FIREFOX) && `there is no ${FIREFOX}`;
+export const firefoxSkipReason = !existsSync(FIREFOX) && `there is no ${FIREFOX}`;
 
 export async function openFirefox(address: string, preferences: object = {}): Promise<Firefox> {
   const profile = mkdtempSync(join(tmpdir(), 'hansard-firefox-'));
@@ -53,39 +53,39 @@ export async function openFirefox(address: string, preferences: object = {}): Pr
   child.stderr.resume();
   const socket = new ws(`${port}/session`);
   await new Promise<unknown>(resolve => socket.on('open', resolve));
-  const waiting = new Map<number, (answer: { result?: never; message?: string }) => void>();
+  const pending = new Map<number, (response: { result?: never; message?: string }) => void>();
   socket.on('message', data => {
-    const said = JSON.parse(String(data)) as { id?: number; result?: never; message?: string };
-    waiting.get(said.id ?? 0)?.(said);
+    const reply = JSON.parse(String(data)) as { id?: number; result?: never; message?: string };
+    pending.get(reply.id ?? 0)?.(reply);
   });
-  let last = 0;
+  let lastId = 0;
   const send = <Result>(method: string, params: object): Promise<Result> =>
     new Promise((resolve, reject) => {
-      waiting.set(++last, ({ result, message }) =>
+      pending.set(++lastId, ({ result, message }) =>
         result ? resolve(result) : reject(new Error(`${method}: ${message}`)),
       );
-      socket.send(JSON.stringify({ id: last, method, params }));
+      socket.send(JSON.stringify({ id: lastId, method, params }));
     });
   await send('session.new', { capabilities: {} });
   const { context } = await send<{ context: string }>('browsingContext.create', { type: 'tab' });
-  const go: Firefox['go'] = url => send('browsingContext.navigate', { context, url, wait: 'complete' });
-  await go(address);
+  const navigate: Firefox['navigate'] = url => send('browsingContext.navigate', { context, url, wait: 'complete' });
+  await navigate(address);
   const evaluate: Firefox['evaluate'] = async expression => {
-    type Answer = { result?: { value: string }; exceptionDetails?: { text: string } };
-    const wanted = { expression, target: { context }, awaitPromise: true };
-    const { result, exceptionDetails } = await send<Answer>('script.evaluate', wanted);
+    type EvaluateResult = { result?: { value: string }; exceptionDetails?: { text: string } };
+    const params = { expression, target: { context }, awaitPromise: true };
+    const { result, exceptionDetails } = await send<EvaluateResult>('script.evaluate', params);
     if (!result) throw new Error(exceptionDetails?.text);
     return result.value;
   };
-  const shows: Firefox['shows'] = async (selector, text = '') =>
-    JSON.parse(await evaluate(middleOf(selector, text))) as { x: number; y: number };
+  const waitFor: Firefox['waitFor'] = async (selector, text = '') =>
+    JSON.parse(await evaluate(centreScript(selector, text))) as { x: number; y: number };
   return {
-    go,
+    navigate,
     evaluate,
-    shows,
+    waitFor,
     async click(selector, text) {
       const actions = [
-        { type: 'pointerMove', ...(await shows(selector, text)) },
+        { type: 'pointerMove', ...(await waitFor(selector, text)) },
         { type: 'pointerDown', button: 0 },
         { type: 'pointerUp', button: 0 },
       ];
@@ -108,51 +108,53 @@ export async function openFirefox(address: string, preferences: object = {}): Pr
  * Returns a page script that waits for the last element that matches `selector` and contains `text`, and returns its
  * centre.
  */
-const middleOf = (selector: string, text: string): string => `new Promise((resolve, reject) => {
+const centreScript = (selector: string, text: string): string => `new Promise((resolve, reject) => {
   const poll = () => {
     const found = [...document.querySelectorAll('${selector}')].findLast(node => node.textContent.includes('${text}'));
     if (!found) return requestAnimationFrame(poll);
     const { x, y, width, height } = found.getBoundingClientRect();
     resolve(JSON.stringify({ x: Math.round(x + width / 2), y: Math.round(y + height / 2) }));
   };
-  setTimeout(() => reject(new Error('there is no ${selector} with "${text}"')), ${PATIENCE_MS});
+  setTimeout(() => reject(new Error('there is no ${selector} with "${text}"')), ${TIMEOUT_MS});
   poll();
 })`;
 
 export function firefox(world: () => { cluster: Cluster }): void {
-  test('sign-in, sending, editing, reactions, replies and search work in Firefox', { skip: noFirefox }, async () => {
+  test('sign-in, sending, editing, reactions, replies and search work in Firefox', {
+    skip: firefoxSkipReason,
+  }, async () => {
     const { cluster } = world();
-    const room = await cluster.room('firefox', ['dave', 'bob']);
-    await cluster.say('bob', room, 'do you hear the cuckoo?');
-    const dave = await openFirefox(`${cluster.address(0)}/rooms/${room}`);
+    const room = await cluster.createRoom('firefox', ['dave', 'bob']);
+    await cluster.send('bob', room, 'do you hear the cuckoo?');
+    const dave = await openFirefox(`${cluster.pageUrl(0)}/rooms/${room}`);
     try {
       await dave.click('.demo button', 'dave');
-      await dave.shows(MESSAGE, 'the cuckoo?');
+      await dave.waitFor(MESSAGE, 'the cuckoo?');
       await dave.click('.room-main textarea');
       await dave.type(`loud and clear${ENTER}`);
-      await dave.shows(MESSAGE, 'loud and clear');
+      await dave.waitFor(MESSAGE, 'loud and clear');
       await dave.type(`${UP}, thanks${ENTER}`);
-      await dave.shows(MESSAGE, 'loud and clear, thanks');
+      await dave.waitFor(MESSAGE, 'loud and clear, thanks');
 
       await dave.click(`${MESSAGE} .text`, 'the cuckoo?');
       await dave.click('.tools button', '👍');
-      await dave.shows('.reactions button', '👍');
+      await dave.waitFor('.reactions button', '👍');
       await dave.click('.tools [aria-label="Reply in thread"]');
       await dave.click('.thread textarea');
       await dave.type(`twice${ENTER}`);
-      await dave.shows(`.thread ${MESSAGE}`, 'twice');
+      await dave.waitFor(`.thread ${MESSAGE}`, 'twice');
 
-      await cluster.indexed('dave', room, 'cuckoo');
+      await cluster.waitIndexed('dave', room, 'cuckoo');
       await dave.click('.jump');
       await dave.click('[role=combobox]');
       await dave.type('cuckoo');
       await dave.click('[role=option]', 'Search messages for');
       await dave.click('.hits a', 'cuckoo');
-      await dave.shows('.message.sought', 'the cuckoo?');
+      await dave.waitFor('.message.sought', 'the cuckoo?');
     } finally {
       dave.close();
     }
-    const said = (await cluster.history('bob', room)).flatMap(({ text, reaction }) => text || reaction || []);
-    assert.deepEqual(said, ['do you hear the cuckoo?', 'loud and clear', 'loud and clear, thanks', '👍', 'twice']);
+    const texts = (await cluster.history('bob', room)).flatMap(({ text, reaction }) => text || reaction || []);
+    assert.deepEqual(texts, ['do you hear the cuckoo?', 'loud and clear', 'loud and clear, thanks', '👍', 'twice']);
   });
 }

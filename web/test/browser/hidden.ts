@@ -12,7 +12,7 @@ import type { Cluster } from './cluster.ts';
 /** A session pings every 18 seconds, so this many pings take more than a minute. */
 const PINGS = 4;
 
-interface Answer {
+interface DevToolsMessage {
   id?: number;
   method?: string;
   params?: { response?: { payloadData: string } };
@@ -25,7 +25,7 @@ interface Answer {
 }
 
 /** Launches Chromium directly, because Playwright's pages always count as visible. */
-function launch(): { send: Send; heard: (method: string, text?: string) => Promise<void>; close(): void } {
+function launch(): { send: Send; waitForEvent: (method: string, text?: string) => Promise<void>; close(): void } {
   const profile = mkdtempSync(join(tmpdir(), 'hansard-browser-'));
   const options = [
     '--headless=new',
@@ -49,40 +49,40 @@ function launch(): { send: Send; heard: (method: string, text?: string) => Promi
     NodeJS.WritableStream,
     NodeJS.ReadableStream,
   ];
-  const waiting = new Map<number, (answer: Answer) => void>();
+  const pending = new Map<number, (response: DevToolsMessage) => void>();
   const events = new EventEmitter();
   let rest = '';
   output.on('data', (bytes: Buffer) => {
     const parts = (rest + bytes).split('\0');
     rest = parts.pop() ?? '';
     for (const part of parts) {
-      const said = JSON.parse(part) as Answer;
-      if (said.id) waiting.get(said.id)?.(said);
-      else events.emit(said.method ?? '', said.params?.response?.payloadData);
+      const message = JSON.parse(part) as DevToolsMessage;
+      if (message.id) pending.get(message.id)?.(message);
+      else events.emit(message.method ?? '', message.params?.response?.payloadData);
     }
   });
-  let last = 0;
+  let lastId = 0;
   const send: Send = (method, params = {}, sessionId = undefined) =>
     new Promise(resolve => {
-      waiting.set(++last, ({ result }) => resolve(result));
-      input.write(`${JSON.stringify({ id: last, method, params, sessionId })}\0`);
+      pending.set(++lastId, ({ result }) => resolve(result));
+      input.write(`${JSON.stringify({ id: lastId, method, params, sessionId })}\0`);
     });
   const close = (): void => void child.kill();
-  const heard = async (method: string, text = ''): Promise<void> => {
+  const waitForEvent = async (method: string, text = ''): Promise<void> => {
     for (;;) {
-      const [said = ''] = (await once(events, method)) as [string?];
-      if (said.includes(text)) return;
+      const [payload = ''] = (await once(events, method)) as [string?];
+      if (payload.includes(text)) return;
     }
   };
-  return { send, heard, close };
+  return { send, waitForEvent, close };
 }
-type Send = (method: string, params?: object, sessionId?: string) => Promise<Answer['result']>;
+type Send = (method: string, params?: object, sessionId?: string) => Promise<DevToolsMessage['result']>;
 
-export function hidden(world: () => { cluster: Cluster }): void {
+export function hiddenTab(world: () => { cluster: Cluster }): void {
   test('a hidden tab keeps its session while its timers are throttled', async () => {
     const { cluster } = world();
-    const room = await cluster.room('hidden', ['zoe', 'bob']);
-    const { send, heard, close } = launch();
+    const room = await cluster.createRoom('hidden', ['zoe', 'bob']);
+    const { send, waitForEvent, close } = launch();
     try {
       const attach = async (targetId: string): Promise<string> =>
         (await send('Target.attachToTarget', { targetId, flatten: true })).sessionId;
@@ -93,15 +93,15 @@ export function hidden(world: () => { cluster: Cluster }): void {
       const source = `sessionStorage.setItem('hansard.token', '${cluster.token('zoe')}')`;
       await send('Page.enable', {}, page);
       await send('Page.addScriptToEvaluateOnNewDocument', { source }, page);
-      await send('Page.navigate', { url: `${cluster.address(0)}/rooms/${room}` }, page);
-      await cluster.say('bob', room, 'before');
-      const says = (text: string): Promise<unknown> =>
+      await send('Page.navigate', { url: `${cluster.pageUrl(0)}/rooms/${room}` }, page);
+      await cluster.send('bob', room, 'before');
+      const waitForText = (text: string): Promise<unknown> =>
         run(`new Promise(resolve => {
           const check = () => document.body?.textContent.includes('${text}') && resolve(true);
           new MutationObserver(check).observe(document, { childList: true, subtree: true, characterData: true });
           check();
         })`);
-      await says('before');
+      await waitForText('before');
 
       const { targetInfos } = await send('Target.getTargets');
       const worker = await attach(targetInfos.find(({ type }) => type === 'shared_worker')?.targetId ?? '');
@@ -110,19 +110,19 @@ export function hidden(world: () => { cluster: Cluster }): void {
       await send('Target.createTarget', { url: 'about:blank' });
       assert.equal(await run('document.visibilityState'), 'hidden');
       await run('window.ran = 0; setInterval(() => window.ran++, 1000); 1');
-      let isSame = true;
-      void heard('Network.webSocketClosed').then(() => {
-        isSame = false;
+      let isSameSession = true;
+      void waitForEvent('Network.webSocketClosed').then(() => {
+        isSameSession = false;
       });
-      for (let ping = 0; ping < PINGS; ping++) await heard('Network.webSocketFrameSent', 'ping');
+      for (let ping = 0; ping < PINGS; ping++) await waitForEvent('Network.webSocketFrameSent', 'ping');
       await run('window.ran = 0');
-      await heard('Network.webSocketFrameSent', 'ping');
+      await waitForEvent('Network.webSocketFrameSent', 'ping');
       const ran = Number(await run('window.ran'));
       assert.ok(ran <= 2, `the timer is not throttled: it ran ${ran} times`);
       await send('Page.bringToFront', {}, page);
-      await cluster.say('bob', room, 'after');
-      await says('after');
-      assert.ok(isSame, 'the WebSocket stays open');
+      await cluster.send('bob', room, 'after');
+      await waitForText('after');
+      assert.ok(isSameSession, 'the WebSocket stays open');
     } finally {
       close();
     }

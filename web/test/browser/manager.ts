@@ -9,33 +9,33 @@ import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
 
 /** One more than the spam throttle's limit of 20 conversations for identical content. */
-const TALKS = 21;
+const ROOM_COUNT = 21;
 
 /** Relies on the policy that separates sales and research, which an earlier test activates. */
-export function manager(world: () => { cluster: Cluster; people: People }): void {
+export function administration(world: () => { cluster: Cluster; people: People }): void {
   test('operators resolve all pending tasks on one page', async () => {
     const { cluster, people } = world();
     await cluster.call('pia', 'PolicyService/AskContact', { name: 'quin@example.com', reason: 'The price of May' });
     const text = 'Win a prize: https://prizes.example/now';
-    for (let at = 0; at < TALKS; at++) {
-      const room = await cluster.room(`prize ${at}`, ['mallory'], { visibility: 'VISIBILITY_PRIVATE' });
-      await cluster.say('mallory', room, text).catch(() => undefined);
+    for (let index = 0; index < ROOM_COUNT; index++) {
+      const room = await cluster.createRoom(`prize ${index}`, ['mallory'], { visibility: 'VISIBILITY_PRIVATE' });
+      await cluster.send('mallory', room, text).catch(() => undefined);
     }
-    const alice = await people.sit('alice');
+    const alice = await people.openAs('alice');
     await alice.getByRole('link', { name: 'Pending tasks' }).click();
     await alice.locator('.health.bad', { hasText: 'No backup schedule detected' }).waitFor();
-    const stopped = alice.locator('.acts li', {
+    const blocked = alice.locator('.acts li', {
       hasText: /mallory sent the same link to \d+ conversations: prizes.example/,
     });
-    await stopped.getByRole('button', { name: 'Unblock' }).click();
-    await stopped.waitFor({ state: 'detached' });
+    await blocked.getByRole('button', { name: 'Unblock' }).click();
+    await blocked.waitFor({ state: 'detached' });
 
-    const asked = alice.locator('.lines li', { hasText: 'The price of May' });
-    await asked.getByText('No account has the user name “quin@example.com”').waitFor();
-    await asked.getByRole('button', { name: 'Select user' }).click();
+    const request = alice.locator('.lines li', { hasText: 'The price of May' });
+    await request.getByText('No account has the user name “quin@example.com”').waitFor();
+    await request.getByRole('button', { name: 'Select user' }).click();
     await alice.getByRole('combobox').fill('quinn');
     await alice.getByRole('option', { name: 'quinn' }).click();
-    await asked.waitFor({ state: 'detached' });
+    await request.waitFor({ state: 'detached' });
 
     await alice.goto('/contacts');
     const contact = alice.locator('.lines li', { hasText: /pia · quinn|quinn · pia/ });
@@ -52,9 +52,9 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
 
   test('operators see the most active senders of the last hour', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('flood', ['pia'], { visibility: 'VISIBILITY_PRIVATE' });
-    await Promise.all(Array.from({ length: 10 }, (_, at) => cluster.say('pia', room, `line ${at}`)));
-    const alice = await people.sit('alice', { path: '/cluster' });
+    const room = await cluster.createRoom('flood', ['pia'], { visibility: 'VISIBILITY_PRIVATE' });
+    await Promise.all(Array.from({ length: 10 }, (_, index) => cluster.send('pia', room, `line ${index}`)));
+    const alice = await people.openAs('alice', { path: '/cluster' });
     await alice.getByRole('button', { name: 'Show activity' }).click();
     await alice
       .locator('.lines li', { hasText: /[\d,]{2,} messages/ })
@@ -64,7 +64,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
   });
 
   test('the storage forecast includes files and backups', async () => {
-    const alice = await world().people.sit('alice', { path: '/cluster' });
+    const alice = await world().people.openAs('alice', { path: '/cluster' });
     await alice.getByRole('button', { name: 'Calculate' }).click();
     await alice.getByRole('row', { name: /^Backups/ }).waitFor();
     await alice.getByRole('row', { name: /^Files/ }).waitFor();
@@ -73,7 +73,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
 
   test('the policy table shows which segments may communicate, and under which rule', async () => {
     const { people } = world();
-    const alice = await people.sit('alice', { path: '/rules' });
+    const alice = await people.openAs('alice', { path: '/rules' });
     const row = alice.getByRole('row', { name: /^sales/ });
     await row.getByRole('button', { name: 'Needs approval' }).last().click();
     await alice.getByText('sales and research: messaging requires approval').waitFor();
@@ -89,19 +89,19 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
 
   test('operators can invite a customer and change a user’s zone', async () => {
     const { cluster, people } = world();
-    const company = await cluster.company('Acme', { zone: 'dmz' });
+    const router = await cluster.startSignInRouter('Acme', { zone: 'dmz' });
     try {
-      const alice = await people.sit('alice', { path: '/people' });
+      const alice = await people.openAs('alice', { path: '/people' });
       await alice.getByRole('button', { name: 'Invite' }).click();
       await alice.getByLabel('Name', { exact: true }).fill('Dana Ortiz');
       await alice.getByLabel('E-mail').fill('dana@partner.example');
       await alice.getByRole('radio', { name: /^Customers and partners/ }).check();
-      await alice.getByLabel('Sign-in URL').fill(company.address);
+      await alice.getByLabel('Sign-in URL').fill(router.address);
       await alice.getByRole('button', { name: 'Create link' }).click();
       const link = await alice.getByLabel('Send this link to the new user').inputValue();
       await alice.getByRole('button', { name: 'Close' }).click();
 
-      const dana = await people.sit('', { path: link });
+      const dana = await people.openAs('', { path: link });
       await dana.getByLabel('Password').fill('a sentence to remember');
       await dana.getByRole('button', { name: 'Join' }).click();
       await dana.getByRole('button', { name: 'Dana Ortiz', exact: true }).waitFor();
@@ -118,7 +118,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
       await alice.locator('.lines li', { hasText: 'pia' }).getByText('Customer service').waitFor();
       await Promise.all([alice, dana].map(page => page.context().close()));
     } finally {
-      await company.stop();
+      await router.stop();
     }
   });
 }

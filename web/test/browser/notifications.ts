@@ -2,26 +2,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { hears, type People } from './people.ts';
+import { type People, waitForMessage } from './people.ts';
 
-interface Told {
+interface CaughtNotification {
   body: string;
   renotify: boolean;
   isClosed: boolean;
 }
-declare const caughtNotifications: Told[];
+declare const caughtNotifications: CaughtNotification[];
 
 export function catchNotifications(): void {
   localStorage.setItem('hansard.preferences', JSON.stringify({ notify: true }));
-  const caughtNotifications: Told[] = [];
+  const caughtNotifications: CaughtNotification[] = [];
   class Notification {
     static permission = 'granted';
     readonly close: () => void;
-    constructor(_: string, { body, renotify }: Told) {
-      const one = { body, renotify, isClosed: false };
-      caughtNotifications.push(one);
+    constructor(_: string, { body, renotify }: CaughtNotification) {
+      const notification = { body, renotify, isClosed: false };
+      caughtNotifications.push(notification);
       this.close = () => {
-        one.isClosed = true;
+        notification.isClosed = true;
       };
     }
   }
@@ -31,24 +31,27 @@ export function catchNotifications(): void {
 export function notifications(world: () => { cluster: Cluster; people: People }): void {
   test('each reply in the user’s thread notifies, and reading closes the notification', async () => {
     const { cluster, people } = world();
-    const [room, other] = [await cluster.room('bells', ['nora', 'bob']), await cluster.room('calm', ['nora'])];
-    const threadSeq = String(await cluster.say('nora', room, 'When are we closed?'));
-    const nora = await people.sit('nora', {
+    const [room, other] = [
+      await cluster.createRoom('bells', ['nora', 'bob']),
+      await cluster.createRoom('calm', ['nora']),
+    ];
+    const threadSeq = String(await cluster.send('nora', room, 'When are we closed?'));
+    const nora = await people.openAs('nora', {
       path: `/rooms/${room}`,
       serviceWorkers: 'block',
       prepare: page => page.addInitScript(catchNotifications),
     });
-    await hears(nora, 'When are we closed?');
+    await waitForMessage(nora, 'When are we closed?');
     await nora.locator(`.room-link[href="/rooms/${other}"]`).click();
     await nora.getByText('created the room calm').waitFor();
-    await cluster.say('bob', room, 'not in a thread');
-    const answers = ['24. Dezember', 'and the day after'];
-    for (const [at, text] of answers.entries()) {
+    await cluster.send('bob', room, 'not in a thread');
+    const replies = ['24. Dezember', 'and the day after'];
+    for (const [index, text] of replies.entries()) {
       await cluster.call('bob', 'MessageService/SendMessage', { room, threadSeq, text });
-      await nora.waitForFunction(at => caughtNotifications[at], at);
+      await nora.waitForFunction(index => caughtNotifications[index], index);
     }
-    const wanted = answers.map(body => ({ body, renotify: true, isClosed: false }));
-    assert.deepEqual(await nora.evaluate(() => caughtNotifications), wanted);
+    const expected = replies.map(body => ({ body, renotify: true, isClosed: false }));
+    assert.deepEqual(await nora.evaluate(() => caughtNotifications), expected);
     await nora.locator(`.room-link[href="/rooms/${room}"]`).click();
     await nora.waitForFunction(() => caughtNotifications.at(-1)?.isClosed);
     await nora.context().close();

@@ -4,14 +4,19 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 
-const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-quic'];
+const NO_BACKGROUND_NETWORK = [
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--disable-quic',
+];
 /** Generous, because the machine may be overloaded. */
-const PATIENCE_MS = 30_000;
-const AGAIN_MS = 100;
+const TIMEOUT_MS = 30_000;
+const POLL_MS = 100;
 
 export const PHONE = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
 
-export interface Seat extends BrowserContextOptions {
+export interface PageOptions extends BrowserContextOptions {
   router?: 0 | 1 | 2;
   path?: string;
   /** Runs before the page loads. */
@@ -20,7 +25,7 @@ export interface Seat extends BrowserContextOptions {
 
 export class People {
   /** The errors of all pages. A separate test checks that there are none. */
-  readonly faults: string[] = [];
+  readonly errors: string[] = [];
 
   private constructor(
     readonly browser: Browser,
@@ -29,21 +34,27 @@ export class People {
 
   static async start(cluster: Cluster): Promise<People> {
     const executablePath = process.env.CHROMIUM ?? '/usr/bin/chromium';
-    return new People(await chromium.launch({ executablePath, args: ['--no-sandbox', ...QUIET] }), cluster);
+    return new People(
+      await chromium.launch({ executablePath, args: ['--no-sandbox', ...NO_BACKGROUND_NETWORK] }),
+      cluster,
+    );
   }
 
   /** Opens a page once the whole cluster has applied the test's setup, and waits until all its features are enabled. */
-  async sit(person: string, seat: Seat = {}): Promise<Page> {
+  async openAs(person: string, options: PageOptions = {}): Promise<Page> {
     await this.cluster.waitApplied();
-    const page = await this.open(person, seat);
-    if (person) await featuresEnabled(page);
+    const page = await this.openWithoutWaiting(person, options);
+    if (person) await waitForFeatures(page);
     return page;
   }
 
   /** Opens a page without waiting. Use it during a partition, or if the page does not get as far as the sidebar. */
-  async open(person: string, { router = 0, path = '/', prepare, ...options }: Seat = {}): Promise<Page> {
+  async openWithoutWaiting(
+    person: string,
+    { router = 0, path = '/', prepare, ...options }: PageOptions = {},
+  ): Promise<Page> {
     const context = await this.browser.newContext({
-      baseURL: this.cluster.address(router),
+      baseURL: this.cluster.pageUrl(router),
       viewport: { width: 1280, height: 800 },
       locale: 'en-GB',
       timezoneId: 'Europe/Berlin',
@@ -51,37 +62,37 @@ export class People {
       ...options,
     });
     const page = await context.newPage();
-    page.setDefaultTimeout(PATIENCE_MS);
-    page.on('pageerror', error => this.faults.push(`${person}: ${error.stack}`));
+    page.setDefaultTimeout(TIMEOUT_MS);
+    page.on('pageerror', error => this.errors.push(`${person}: ${error.stack}`));
     page.on('console', message => {
       const isNetwork = message.text().includes('Failed to load resource') || message.text().includes('WebSocket');
-      if (message.type() === 'error' && !isNetwork) this.faults.push(`${person}: ${message.text()}`);
+      if (message.type() === 'error' && !isNetwork) this.errors.push(`${person}: ${message.text()}`);
     });
     if (person) {
       const token = this.cluster.token(person);
       await page.addInitScript(token => sessionStorage.setItem('hansard.token', token), token);
     }
-    if (process.env.LATE_FRAMES) await lateFrames(page);
+    if (process.env.LATE_FRAMES) await delayFrames(page);
     await prepare?.(page);
     await page.goto(path);
     return page;
   }
 }
 
-export const field = (page: Page): Locator => page.getByRole('textbox', { name: /^Message ./ });
+export const composer = (page: Page): Locator => page.getByRole('textbox', { name: /^Message ./ });
 
-export async function write(page: Page, text: string): Promise<void> {
-  await field(page).fill(text);
-  await field(page).press('Enter');
+export async function sendMessage(page: Page, text: string): Promise<void> {
+  await composer(page).fill(text);
+  await composer(page).press('Enter');
 }
 
 /** Waits until the page shows a committed message with this text. */
-export async function hears(page: Page, text: string): Promise<void> {
+export async function waitForMessage(page: Page, text: string): Promise<void> {
   await page.locator('.message[data-seq]', { hasText: text }).last().waitFor();
 }
 
 /** Waits until a freshly loaded page knows the cluster's feature level. These links appear with levels 2 and 3. */
-export async function featuresEnabled(page: Page): Promise<void> {
+export async function waitForFeatures(page: Page): Promise<void> {
   for (const link of ['/mentions', '/threads'])
     await page.locator(`.room-link[href="${link}"]`).waitFor({ state: 'attached' });
 }
@@ -90,18 +101,18 @@ export async function featuresEnabled(page: Page): Promise<void> {
  * Waits until the whole row is visible. The row is looked up again in each frame, because the list is replaced whenever
  * its history is reloaded.
  */
-export async function sees(row: Locator): Promise<void> {
-  const isInSight = async (element: Element): Promise<boolean> => {
+export async function waitUntilInView(row: Locator): Promise<void> {
+  const isInView = async (element: Element): Promise<boolean> => {
     await new Promise(requestAnimationFrame);
-    const [box, edge] = [element.getBoundingClientRect(), element.closest('.scroller')?.getBoundingClientRect()];
-    return edge !== undefined && box.height > 0 && box.top >= edge.top - 1 && box.bottom <= edge.bottom + 1;
+    const [box, viewport] = [element.getBoundingClientRect(), element.closest('.scroller')?.getBoundingClientRect()];
+    return viewport !== undefined && box.height > 0 && box.top >= viewport.top - 1 && box.bottom <= viewport.bottom + 1;
   };
-  const until = Date.now() + PATIENCE_MS;
-  while (!(await row.evaluate(isInSight))) assert.ok(Date.now() < until, `${row} did not become visible`);
+  const deadline = Date.now() + TIMEOUT_MS;
+  while (!(await row.evaluate(isInView))) assert.ok(Date.now() < deadline, `${row} did not become visible`);
 }
 
 /** Throttles the page's CPU, to simulate an old phone or a busy machine. */
-export async function slowDown(page: Page): Promise<void> {
+export async function throttleCpu(page: Page): Promise<void> {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Emulation.setCPUThrottlingRate', { rate: 4 });
 }
@@ -110,69 +121,69 @@ export async function slowDown(page: Page): Promise<void> {
  * Delays animation frames, as on a busy screen. Responses then arrive before the effects of the component that
  * requested them have run. LATE_FRAMES=1 enables this in all tests.
  */
-export async function lateFrames(page: Page): Promise<void> {
+export async function delayFrames(page: Page): Promise<void> {
   await page.addInitScript(() => {
-    const LATE_MS = 80;
+    const DELAY_MS = 80;
     /** Preact runs effects after this timeout if no frame arrives. */
-    const WITHOUT_FRAME_MS = 35;
-    const [later, cancel] = [setTimeout, clearTimeout];
+    const EFFECT_TIMEOUT_MS = 35;
+    const [schedule, cancel] = [setTimeout, clearTimeout];
     const frame = requestAnimationFrame;
     Object.assign(window, {
-      requestAnimationFrame: (draw: FrameRequestCallback) => later(() => frame(draw), LATE_MS),
+      requestAnimationFrame: (draw: FrameRequestCallback) => schedule(() => frame(draw), DELAY_MS),
       cancelAnimationFrame: (id: number) => cancel(id),
-      setTimeout: (run: () => void, ms?: number, ...given: []) =>
-        later(run, ms === WITHOUT_FRAME_MS ? 2 * LATE_MS : ms, ...given),
+      setTimeout: (run: () => void, ms?: number, ...args: []) =>
+        schedule(run, ms === EFFECT_TIMEOUT_MS ? 2 * DELAY_MS : ms, ...args),
     });
   });
 }
 
 /** Returns the newest messages of each room from the browser's storage, as JSON. */
-export const keptMessages = (page: Page): Promise<string> => kept(page, 'history');
+export const storedMessages = (page: Page): Promise<string> => readStore(page, 'history');
 
 /** Waits until an IndexedDB object store contains the text. */
-export async function untilKept(page: Page, part: string, text: string): Promise<void> {
-  const until = Date.now() + PATIENCE_MS;
-  while (!(await kept(page, part)).includes(text)) {
-    assert.ok(Date.now() < until, `"${text}" was not stored in ${part}`);
-    await wait(AGAIN_MS);
+export async function waitUntilStored(page: Page, storeName: string, text: string): Promise<void> {
+  const deadline = Date.now() + TIMEOUT_MS;
+  while (!(await readStore(page, storeName)).includes(text)) {
+    assert.ok(Date.now() < deadline, `"${text}" was not stored in ${storeName}`);
+    await wait(POLL_MS);
   }
 }
 
 /** Returns the contents of an IndexedDB object store as JSON. */
-export function kept(page: Page, part: string): Promise<string> {
+export function readStore(page: Page, storeName: string): Promise<string> {
   return page.evaluate(
-    part =>
+    storeName =>
       new Promise<string>((resolve, reject) => {
         const opening = indexedDB.open('hansard');
         opening.onerror = () => reject(opening.error);
         opening.onsuccess = () => {
-          const reading = opening.result.transaction(part).objectStore(part).getAll();
+          const reading = opening.result.transaction(storeName).objectStore(storeName).getAll();
           reading.onsuccess = () => {
             opening.result.close();
             resolve(JSON.stringify(reading.result));
           };
         };
       }),
-    part,
+    storeName,
   );
 }
 
 /** Scrolls up through the room, and returns the texts of all messages that start with `prefix`, oldest first. */
-export function textsOf(page: Page, start: string): Promise<string[]> {
-  return page.evaluate(async start => {
+export function messageTexts(page: Page, prefix: string): Promise<string[]> {
+  return page.evaluate(async prefix => {
     const scroller = document.querySelector('.scroller') as HTMLElement;
     const found = new Map<number, string>();
-    const drawn = (): Promise<unknown> => new Promise(resolve => requestAnimationFrame(() => setTimeout(resolve)));
-    for (let still = 0; still < 3; ) {
+    const nextPaint = (): Promise<unknown> => new Promise(resolve => requestAnimationFrame(() => setTimeout(resolve)));
+    for (let unchanged = 0; unchanged < 3; ) {
       const before = found.size;
       for (const row of document.querySelectorAll<HTMLElement>('.message[data-seq]')) {
         const text = row.querySelector('.text')?.textContent ?? '';
-        if (text.startsWith(start)) found.set(Number(row.dataset.seq), text);
+        if (text.startsWith(prefix)) found.set(Number(row.dataset.seq), text);
       }
-      still = found.size === before ? still + 1 : 0;
+      unchanged = found.size === before ? unchanged + 1 : 0;
       scroller.scrollTop -= scroller.clientHeight / 2;
-      await drawn();
+      await nextPaint();
     }
     return [...found].sort(([a], [b]) => a - b).map(([, text]) => text);
-  }, start);
+  }, prefix);
 }

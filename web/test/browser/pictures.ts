@@ -8,126 +8,134 @@ import pixelmatch from 'pixelmatch';
 import type { Page } from 'playwright-core';
 import { PNG } from 'pngjs';
 import type { Cluster } from './cluster.ts';
-import { hears, type People, PHONE, type Seat } from './people.ts';
-import { type Scene, scene, settle } from './scene.ts';
+import { type PageOptions, type People, PHONE, waitForMessage } from './people.ts';
+import { createScene, normalisePage, type Scene } from './scene.ts';
 
-const KEPT = 'test/pictures';
+const BASELINES = 'test/pictures';
 /** The baseline that the README also shows. */
-const README = '../docs/client.png';
-const FOUND = 'node_modules/.tests/pictures';
+const README_BASELINE = '../docs/client.png';
+const ACTUAL = 'node_modules/.tests/pictures';
 /** The fraction of pixels that may differ. Other Chromium releases render edges differently, but keep the layout. */
-const SHARE = 0.004;
+const TOLERANCE = 0.004;
 
-const LOOKS: Record<string, Seat> = {
+const VARIANTS: Record<string, PageOptions> = {
   light: {},
   dark: { colorScheme: 'dark' },
   phone: PHONE,
 };
 
-type State = (page: Page, scene: Scene) => Promise<void>;
+type Prepare = (page: Page, scene: Scene) => Promise<void>;
 
 /** Waits for the whole conversation. Rows are rendered a few at a time, newest first. */
-async function showsTalk(page: Page): Promise<void> {
-  await hears(page, '👏');
-  await hears(page, 'Good morning!');
+async function waitForConversation(page: Page): Promise<void> {
+  await waitForMessage(page, '👏');
+  await waitForMessage(page, 'Good morning!');
   // The composer's buttons are in a lazily loaded chunk.
   await page.locator('.send-options').waitFor({ state: 'attached' });
 }
 
 /** The views to capture, each with its variants and the steps that precede the screenshot. */
-const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; act: State; person?: string }> = {
-  room: {
-    looks: ['light', 'dark', 'phone'],
-    path: ({ room }) => `/rooms/${room}`,
-    act: showsTalk,
-  },
-  details: {
-    looks: ['light', 'phone'],
-    path: ({ room }) => `/rooms/${room}`,
-    act: async page => {
-      await showsTalk(page);
-      await page.getByRole('button', { name: '5 members' }).click();
-      await page.locator('.people li').nth(4).waitFor();
+const VIEWS: Record<string, { variants: string[]; path: (scene: Scene) => string; prepare: Prepare; person?: string }> =
+  {
+    room: {
+      variants: ['light', 'dark', 'phone'],
+      path: ({ room }) => `/rooms/${room}`,
+      prepare: waitForConversation,
     },
-  },
-  palette: {
-    looks: ['dark'],
-    path: ({ room }) => `/rooms/${room}`,
-    act: async page => {
-      await showsTalk(page);
-      await page.keyboard.press('Control+k');
-      await page.keyboard.type('de');
-      // Users appear last, because they are searched on the server.
-      await page.getByRole('option', { name: 'Tom Okafor' }).waitFor();
+    details: {
+      variants: ['light', 'phone'],
+      path: ({ room }) => `/rooms/${room}`,
+      prepare: async page => {
+        await waitForConversation(page);
+        await page.getByRole('button', { name: '5 members' }).click();
+        await page.locator('.people li').nth(4).waitFor();
+      },
     },
-  },
-  rooms: { looks: ['phone'], path: () => '/', act: page => page.getByText('site visits').waitFor() },
-  settings: {
-    looks: ['light', 'phone'],
-    path: () => '/settings',
-    act: async page => {
-      // The profile and the rooms load from the server after the rest of the page.
-      await page.getByLabel('Time zone').waitFor();
-      await page.getByRole('button', { name: 'Choose image' }).waitFor();
-      await page.getByText('using an access token').waitFor();
-      await page.getByText('site visits').waitFor({ state: 'attached' });
+    palette: {
+      variants: ['dark'],
+      path: ({ room }) => `/rooms/${room}`,
+      prepare: async page => {
+        await waitForConversation(page);
+        await page.keyboard.press('Control+k');
+        await page.keyboard.type('de');
+        // Users appear last, because they are searched on the server.
+        await page.getByRole('option', { name: 'Tom Okafor' }).waitFor();
+      },
     },
-  },
-  'sign-in': { looks: ['dark'], path: () => '/', act: page => page.getByText('Continue as bob').waitFor(), person: '' },
-  cluster: {
-    looks: ['dark', 'phone'],
-    path: () => '/cluster',
-    act: async page => {
-      await page.getByRole('button', { name: 'Show activity' }).waitFor();
-      await page.getByText('Cluster is healthy').waitFor();
+    rooms: { variants: ['phone'], path: () => '/', prepare: page => page.getByText('site visits').waitFor() },
+    settings: {
+      variants: ['light', 'phone'],
+      path: () => '/settings',
+      prepare: async page => {
+        // The profile and the rooms load from the server after the rest of the page.
+        await page.getByLabel('Time zone').waitFor();
+        await page.getByRole('button', { name: 'Choose image' }).waitFor();
+        await page.getByText('using an access token').waitFor();
+        await page.getByText('site visits').waitFor({ state: 'attached' });
+      },
     },
-    person: 'alice',
-  },
-};
+    'sign-in': {
+      variants: ['dark'],
+      path: () => '/',
+      prepare: page => page.getByText('Continue as bob').waitFor(),
+      person: '',
+    },
+    cluster: {
+      variants: ['dark', 'phone'],
+      path: () => '/cluster',
+      prepare: async page => {
+        await page.getByRole('button', { name: 'Show activity' }).waitFor();
+        await page.getByText('Cluster is healthy').waitFor();
+      },
+      person: 'alice',
+    },
+  };
 
-export function pictures(world: () => { cluster: Cluster; people: People }): void {
+export function screenshots(world: () => { cluster: Cluster; people: People }): void {
   test('screenshots of the main views match their baselines', async () => {
     const { cluster, people } = world();
-    const set = await scene(cluster);
-    const other: string[] = [];
-    for (const [name, { looks, path, act, person = 'maya' }] of Object.entries(STATES)) {
-      for (const look of looks) {
-        const page = await people.sit(person, { path: path(set), ...LOOKS[look] });
-        await act(page, set);
+    const data = await createScene(cluster);
+    const mismatches: string[] = [];
+    for (const [name, { variants, path, prepare, person = 'maya' }] of Object.entries(VIEWS)) {
+      for (const variant of variants) {
+        const page = await people.openAs(person, { path: path(data), ...VARIANTS[variant] });
+        await prepare(page, data);
         // User names load shortly after their ids.
-        await page.waitForFunction(() => [...document.querySelectorAll('.avatar')].every(one => one.textContent));
+        await page.waitForFunction(() => [...document.querySelectorAll('.avatar')].every(avatar => avatar.textContent));
         // Waits until the open room is marked as read.
         await page.locator('.room-link[aria-current].unread').waitFor({ state: 'detached' });
-        await settle(page);
-        const picture = await page.screenshot({ animations: 'disabled', caret: 'hide' });
-        const kept = name === 'room' && look === 'light' ? README : join(KEPT, `${name}-${look}.png`);
-        if (!isSame(kept, picture)) other.push(kept);
+        await normalisePage(page);
+        const screenshot = await page.screenshot({ animations: 'disabled', caret: 'hide' });
+        const baseline =
+          name === 'room' && variant === 'light' ? README_BASELINE : join(BASELINES, `${name}-${variant}.png`);
+        if (!matchesBaseline(baseline, screenshot)) mismatches.push(baseline);
         await page.context().close();
       }
     }
-    assert.deepEqual(other, [], `the actual screenshots are in web/${FOUND}`);
+    assert.deepEqual(mismatches, [], `the actual screenshots are in web/${ACTUAL}`);
   });
 }
 
-function isSame(kept: string, picture: Buffer): boolean {
+function matchesBaseline(baseline: string, screenshot: Buffer): boolean {
   if (process.env.PICTURES === 'write') {
-    save(kept, picture);
+    save(baseline, screenshot);
     return true;
   }
-  const found = join(FOUND, kept.split('/').at(-1) ?? '');
-  if (!existsSync(kept)) {
-    save(found, picture);
+  const actual = join(ACTUAL, baseline.split('/').at(-1) ?? '');
+  if (!existsSync(baseline)) {
+    save(actual, screenshot);
     return false;
   }
-  const [before, now] = [PNG.sync.read(readFileSync(kept)), PNG.sync.read(picture)];
+  const [before, now] = [PNG.sync.read(readFileSync(baseline)), PNG.sync.read(screenshot)];
   const { width, height } = now;
-  const isAsLarge = before.width === width && before.height === height;
-  const isClose = isAsLarge && pixelmatch(before.data, now.data, undefined, width, height) < SHARE * width * height;
-  if (!isClose) save(found, picture);
+  const isSameSize = before.width === width && before.height === height;
+  const isClose =
+    isSameSize && pixelmatch(before.data, now.data, undefined, width, height) < TOLERANCE * width * height;
+  if (!isClose) save(actual, screenshot);
   return isClose;
 }
 
-function save(path: string, picture: Buffer): void {
+function save(path: string, screenshot: Buffer): void {
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, picture);
+  writeFileSync(path, screenshot);
 }

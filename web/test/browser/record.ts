@@ -15,11 +15,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { type Cluster, program } from './cluster.ts';
-import { field, hears, keptMessages, type People } from './people.ts';
+import { composer, type People, storedMessages, waitForMessage } from './people.ts';
 import { signOut } from './sign-in.ts';
 
 /** Verifies an export as a recipient would, and with a reader that shares no code with Hansard. */
-function verify(archive: string, name: string): void {
+function verifyExport(archive: string, name: string): void {
   const folder = mkdtempSync(join(tmpdir(), 'hansard-export-'));
   const run = (command: string, ...options: string[]): string => execFileSync(command, options, { encoding: 'utf8' });
   try {
@@ -32,22 +32,22 @@ function verify(archive: string, name: string): void {
   }
 }
 
-export function record(world: () => { cluster: Cluster; people: People }): void {
+export function audit(world: () => { cluster: Cluster; people: People }): void {
   test('an approved auditor sees edits and deletions after giving a reason', async () => {
     const { cluster, people } = world();
     cluster.makeOperator('dana');
-    await cluster.person('dana');
-    const room = await cluster.room('offers', ['bob', 'carol'], { visibility: 'VISIBILITY_PRIVATE' });
-    const price = await cluster.say('bob', room, 'It costs 11,900');
+    await cluster.personId('dana');
+    const room = await cluster.createRoom('offers', ['bob', 'carol'], { visibility: 'VISIBILITY_PRIVATE' });
+    const editedSeq = await cluster.send('bob', room, 'It costs 11,900');
     await cluster.call('bob', 'MessageService/EditMessage', {
       room,
-      targetSeq: String(price),
+      targetSeq: String(editedSeq),
       text: 'It costs 12,400',
     });
-    const slip = await cluster.say('carol', room, 'Not in writing, please');
-    await cluster.call('carol', 'MessageService/RedactMessage', { room, targetSeq: String(slip) });
+    const deletedSeq = await cluster.send('carol', room, 'Not in writing, please');
+    await cluster.call('carol', 'MessageService/RedactMessage', { room, targetSeq: String(deletedSeq) });
 
-    const alice = await people.sit('alice', { path: '/record/cases' });
+    const alice = await people.openAs('alice', { path: '/record/cases' });
     await alice.getByRole('button', { name: 'Open a case' }).click();
     await alice.getByLabel('Case number').fill('2026-014');
     await alice.getByLabel('Title').fill('An offer');
@@ -61,12 +61,12 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await alice.getByRole('button', { name: 'Request approval' }).click();
     await alice.getByText('Pending approval', { exact: true }).waitFor();
 
-    const dana = await people.sit('dana', { path: '/people' });
+    const dana = await people.openAs('dana', { path: '/people' });
     await dana.getByText('wants to grant an auditor access').waitFor();
     await dana.getByRole('button', { name: 'Approve', exact: true }).click();
     await dana.getByText('wants to grant an auditor access').waitFor({ state: 'detached' });
 
-    const erin = await people.sit('erin', { path: '/record' });
+    const erin = await people.openAs('erin', { path: '/record' });
     await erin.getByLabel('Reason for access').fill('the price of Tuesday');
     await erin.getByRole('button', { name: 'Start session' }).click();
     // The search also finds edited and deleted messages, and links to them.
@@ -97,19 +97,19 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await erin.getByRole('button', { name: 'Who had access' }).click();
     await erin
       .getByRole('list', { name: 'Who had access' })
-      .getByText(await cluster.person('bob'))
+      .getByText(await cluster.personId('bob'))
       .waitFor();
     await erin.getByRole('checkbox', { name: /^RSMF/ }).check();
     await erin.getByLabel('Production number prefix').fill('ACME');
     await erin.getByText(`'For the court' --folder ./export --format html,rsmf --files --numbers ACME`).waitFor();
-    const saved = erin.waitForEvent('download');
+    const download = erin.waitForEvent('download');
     await erin.getByRole('button', { name: 'Export', exact: true }).click();
-    verify(await (await saved).path(), 'for-the-court');
+    verifyExport(await (await download).path(), 'for-the-court');
 
     // A scope that is granted now is available in her next audit session.
-    const invoices = await cluster.room('invoices', ['bob'], { visibility: 'VISIBILITY_PRIVATE' });
+    const invoices = await cluster.createRoom('invoices', ['bob'], { visibility: 'VISIBILITY_PRIVATE' });
     const ends = new Date(Date.now() + 3_600_000).toISOString();
-    const scope = { case: '2026-014', auditor: await cluster.person('erin'), extent: { rooms: [invoices] }, ends };
+    const scope = { case: '2026-014', auditor: await cluster.personId('erin'), extent: { rooms: [invoices] }, ends };
     const { act } = await cluster.call<{ act: { id: string } }>('alice', 'AuditService/AskScope', scope);
     await cluster.call('dana', 'AccountService/ConfirmAct', { id: act.id });
     await erin.getByRole('link', { name: 'Conversations', exact: true }).click();
@@ -131,41 +131,41 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
 
   test('an auditor sees read confirmations and scheduled messages', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('travel', ['bob', 'carol', 'dana'], { visibility: 'VISIBILITY_PRIVATE' });
-    const seq = String(await cluster.say('bob', room, 'Trains, not planes, from March on'));
+    const room = await cluster.createRoom('travel', ['bob', 'carol', 'dana'], { visibility: 'VISIBILITY_PRIVATE' });
+    const seq = String(await cluster.send('bob', room, 'Trains, not planes, from March on'));
     const due = new Date(Date.now() + 3_600_000).toISOString();
     await cluster.call('bob', 'MessageService/AskAcknowledgement', { room, seq, due });
     await cluster.call('carol', 'MessageService/Acknowledge', { room, seq });
     await cluster.call('bob', 'MessageService/ScheduleMessage', { room, text: 'No taxis either', sendAt: due });
     await cluster.call('bob', 'RoomService/RenameRoom', { room, name: 'travel rules' });
-    const scope = { case: '2026-014', auditor: await cluster.person('erin'), extent: { rooms: [room] }, ends: due };
+    const scope = { case: '2026-014', auditor: await cluster.personId('erin'), extent: { rooms: [room] }, ends: due };
     const { act } = await cluster.call<{ act: { id: string } }>('alice', 'AuditService/AskScope', scope);
     await cluster.call('dana', 'AccountService/ConfirmAct', { id: act.id });
 
-    const erin = await people.sit('erin', { path: `/record/talks/${room}` });
+    const erin = await people.openAs('erin', { path: `/record/talks/${room}` });
     await erin.getByLabel('Reason for access').fill('the new rules');
     await erin.getByRole('button', { name: 'Start session' }).click();
     await erin.getByRole('heading', { name: 'travel rules' }).waitFor();
     await erin.getByRole('button', { name: 'View confirmations' }).click();
-    const answers = erin.getByRole('table', { name: 'Confirmed by 1 of 2' });
-    await answers.getByRole('row', { name: /carol.*GMT/ }).waitFor();
-    await answers.getByRole('row', { name: /dana.*Not confirmed/ }).waitFor();
+    const confirmations = erin.getByRole('table', { name: 'Confirmed by 1 of 2' });
+    await confirmations.getByRole('row', { name: /carol.*GMT/ }).waitFor();
+    await confirmations.getByRole('row', { name: /dana.*Not confirmed/ }).waitFor();
     await erin.locator('.message', { hasText: 'No taxis either' }).getByText("Other members can't see this").waitFor();
     await erin.context().close();
   });
 
   test('the next user of a tab sees none of the previous auditor’s data', async () => {
     const { cluster, people } = world();
-    await cluster.say('erin', await cluster.room('own notes', ['erin']), 'The offer looks odd');
-    const page = await people.sit('', { path: '/record' });
+    await cluster.send('erin', await cluster.createRoom('own notes', ['erin']), 'The offer looks odd');
+    const page = await people.openAs('', { path: '/record' });
     await page.getByRole('button', { name: 'Continue as erin' }).click();
     await page.getByLabel('Reason for access').fill('who knew');
     await page.getByRole('button', { name: 'Start session' }).click();
     await page.getByRole('link', { name: 'offers', exact: true }).waitFor();
     await page.getByRole('link', { name: 'own notes' }).click();
-    await hears(page, 'looks odd');
+    await waitForMessage(page, 'looks odd');
     await signOut(page, 'erin');
-    assert.equal(await keptMessages(page), '[]');
+    assert.equal(await storedMessages(page), '[]');
     await page.getByRole('button', { name: 'Continue as carol' }).click();
     await page.getByRole('button', { name: 'carol', exact: true }).waitFor();
     await page.goBack();
@@ -177,23 +177,23 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
 export function erasure(world: () => { cluster: Cluster; people: People }): void {
   test('erased messages are removed from open pages and browser storage', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('clinic', ['carol', 'bob']);
-    const seq = await cluster.say('carol', room, 'My diagnosis');
-    await cluster.say('carol', room, 'Lunch?');
-    const bob = await people.sit('bob', { path: `/rooms/${room}` });
-    await hears(bob, 'My diagnosis');
+    const room = await cluster.createRoom('clinic', ['carol', 'bob']);
+    const seq = await cluster.send('carol', room, 'My diagnosis');
+    await cluster.send('carol', room, 'Lunch?');
+    const bob = await people.openAs('bob', { path: `/rooms/${room}` });
+    await waitForMessage(bob, 'My diagnosis');
     // Leaving a room stores its loaded messages for offline use.
     await bob.getByRole('link', { name: 'Inbox' }).click();
     await bob.getByRole('heading', { name: 'Inbox' }).waitFor();
-    assert.match(await keptMessages(bob), /My diagnosis/);
+    assert.match(await storedMessages(bob), /My diagnosis/);
     const ground = 'GDPR 17(1)(b)';
     await cluster.call('alice', 'AuditService/EraseMessages', { room, seqs: [String(seq)], ground });
     await bob.goBack();
     await bob.getByText(`alice erased a message on request: ${ground}`).waitFor();
     await bob.getByText('This content was erased on request').waitFor();
     assert.equal(await bob.getByText('My diagnosis').count(), 0);
-    const kept = await keptMessages(bob);
-    assert.ok(kept.includes('Lunch?') && !kept.includes('diagnosis'), kept);
+    const stored = await storedMessages(bob);
+    assert.ok(stored.includes('Lunch?') && !stored.includes('diagnosis'), stored);
     await bob.context().close();
   });
 }
@@ -202,15 +202,15 @@ export function erasure(world: () => { cluster: Cluster; people: People }): void
 export function notice(world: () => { cluster: Cluster; people: People }): void {
   test('a user must accept the notice before continuing', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('notice', ['alice', 'bob']);
-    const bob = await people.sit('bob', { path: `/rooms/${room}` });
-    await field(bob).fill('half a thought');
+    const room = await cluster.createRoom('notice', ['alice', 'bob']);
+    const bob = await people.openAs('bob', { path: `/rooms/${room}` });
+    await composer(bob).fill('half a thought');
     const text = 'All messages are kept for **seven years**.';
-    await cluster.call('alice', 'AuditService/PublishNotice', { text, address: cluster.address(0) });
+    await cluster.call('alice', 'AuditService/PublishNotice', { text, address: cluster.pageUrl(0) });
     await bob.reload();
     await bob.getByText('seven years').waitFor();
     await bob.getByRole('button', { name: 'I have read and accept this notice' }).click();
-    await field(bob).press('Enter');
+    await composer(bob).press('Enter');
     await bob.locator('.message[data-seq]', { hasText: 'half a thought' }).waitFor();
     await bob.context().close();
   });

@@ -5,7 +5,7 @@ import type { Locator, Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 import { provision } from './directory.ts';
 import { catchNotifications } from './notifications.ts';
-import { featuresEnabled, hears, type People, PHONE, write } from './people.ts';
+import { type People, PHONE, sendMessage, waitForFeatures, waitForMessage } from './people.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -15,48 +15,48 @@ declare const announced: string[];
 /** Records toasts in the page, because a toast may disappear before a test on a busy machine sees it. */
 function catchToasts(): void {
   const announced: string[] = [];
-  const note = (): void => {
+  const recordToast = (): void => {
     const text = document.querySelector('.toast[role=status]')?.textContent;
     if (text && text !== announced.at(-1)) announced.push(text);
   };
-  new MutationObserver(note).observe(document, { subtree: true, childList: true, characterData: true });
+  new MutationObserver(recordToast).observe(document, { subtree: true, childList: true, characterData: true });
   Object.assign(window, { announced });
 }
 
-const link = (page: Page): Locator => page.locator('.room-link[href="/saved"]');
+const savedLink = (page: Page): Locator => page.locator('.room-link[href="/saved"]');
 const item = (page: Page, hasText: string): Locator => page.locator('.excerpts > li', { hasText });
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name });
 
 export function saved(world: () => { cluster: Cluster; people: People }): void {
   test('saved messages and reminders are synced across tabs and devices', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('later', ['sina', 'bob']);
-    await cluster.say('bob', room, 'Sign the lease');
-    const phone = await people.sit('sina', { path: '/saved', router: 1, ...PHONE });
+    const room = await cluster.createRoom('later', ['sina', 'bob']);
+    await cluster.send('bob', room, 'Sign the lease');
+    const phone = await people.openAs('sina', { path: '/saved', router: 1, ...PHONE });
     await phone.getByText('No saved messages').waitFor();
-    const desk = await people.sit('sina', { path: `/rooms/${room}` });
-    await hears(desk, 'Sign the lease');
-    const tab = await desk.context().newPage();
+    const desktop = await people.openAs('sina', { path: `/rooms/${room}` });
+    await waitForMessage(desktop, 'Sign the lease');
+    const tab = await desktop.context().newPage();
     await tab.addInitScript(token => sessionStorage.setItem('hansard.token', token), cluster.token('sina'));
     await tab.goto('/saved');
     await tab.getByText('No saved messages').waitFor();
 
     const press = async (key: string, selector: string, hasText = ''): Promise<void> => {
-      await desk.keyboard.press(key);
-      await desk.locator(`${selector}:focus`, { hasText }).waitFor();
+      await desktop.keyboard.press(key);
+      await desktop.locator(`${selector}:focus`, { hasText }).waitFor();
     };
     const openMenu = async (): Promise<void> => {
       await press('Enter', '.tools button');
       await press('End', '.tools [aria-label=More]');
       await press('Enter', '[role=menuitem]', 'Pin');
     };
-    await desk.bringToFront();
-    await desk.locator('textarea:focus').waitFor();
+    await desktop.bringToFront();
+    await desktop.locator('textarea:focus').waitFor();
     await press('Shift+Tab', '.message', 'Sign the lease');
     await openMenu();
     await press('ArrowDown', '[role=menuitem]', 'Save for later');
     await press('Enter', '.tools [aria-label=More]');
-    await desk.locator('.saved-mark', { hasText: 'Saved' }).waitFor();
+    await desktop.locator('.saved-mark', { hasText: 'Saved' }).waitFor();
     await item(phone, 'Sign the lease').getByText('later').waitFor();
     await item(tab, 'Sign the lease').waitFor();
     await tab.close();
@@ -67,7 +67,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await press('ArrowDown', '[role=menuitem]', 'Remind me');
     await press('Enter', 'dialog button', 'In 1 hour');
     await press('Enter', '.message');
-    await desk.locator('.saved-mark', { hasText: 'Reminder:' }).waitFor();
+    await desktop.locator('.saved-mark', { hasText: 'Reminder:' }).waitFor();
 
     await button(phone, 'Change reminder').tap();
     const time = phone.getByLabel('Or choose a date and time');
@@ -77,17 +77,17 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await phone.getByRole('alert').getByText('That time has passed').waitFor();
     await time.fill('2099-07-01T09:30');
     await button(phone, 'Remind me').tap();
-    await desk.locator('.saved-mark', { hasText: /1 July 2099.*9:30/ }).waitFor();
+    await desktop.locator('.saved-mark', { hasText: /1 July 2099.*9:30/ }).waitFor();
     const { messages } = await cluster.call<{ messages: { remindAt: string }[] }>('sina', 'MessageService/ListSaved');
     assert.equal(Date.parse(messages[0]?.remindAt ?? ''), Date.parse('2099-07-01T07:30:00Z'), 'the time is local');
 
     await button(phone, 'Remove from saved').tap();
     await phone.getByText('No saved messages').waitFor();
-    await desk.locator('.saved-mark').waitFor({ state: 'detached' });
-    await desk.context().close();
+    await desktop.locator('.saved-mark').waitFor({ state: 'detached' });
+    await desktop.context().close();
 
     await phone.goto(`/rooms/${room}`);
-    await featuresEnabled(phone);
+    await waitForFeatures(phone);
     await phone.locator('.message[data-seq] .text', { hasText: 'Sign the lease' }).tap();
     await phone.getByRole('button', { name: 'More', exact: true }).tap();
     await phone.getByRole('menuitem', { name: 'Save for later' }).tap();
@@ -100,20 +100,20 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     const emails = [{ value: 'mona@example.com', primary: true }];
     await provision(cluster, 'User', { userName: 'mona', externalId: 'mona', emails });
     const digest = { afterHours: 5, quietFrom: 60, quietUntil: 120 };
-    const room = await cluster.room('packing', ['mona']);
-    const mona = await people.sit('mona', { path: `/rooms/${room}` });
+    const room = await cluster.createRoom('packing', ['mona']);
+    const mona = await people.openAs('mona', { path: `/rooms/${room}` });
     await button(mona, 'Attach files').waitFor();
     const file = { name: 'route.txt', mimeType: 'text/plain', buffer: Buffer.from('North') };
     await mona.getByLabel('Attach files').first().setInputFiles(file);
     await mona.locator('.tray li').waitFor();
-    await write(mona, 'Take along:\n- tent\n- stove');
-    await hears(mona, 'stove');
+    await sendMessage(mona, 'Take along:\n- tent\n- stove');
+    await waitForMessage(mona, 'stove');
     const seq = await mona.locator('.message[data-seq]', { hasText: 'stove' }).getAttribute('data-seq');
     await cluster.call('mona', 'MessageService/SaveMessage', { room, seq });
-    await link(mona).click();
+    await savedLink(mona).click();
     await item(mona, 'stove').getByText('route.txt').waitFor();
     const bullet = item(mona, 'stove').locator('li', { hasText: 'tent' });
-    assert.equal(await bullet.evaluate(one => getComputedStyle(one).borderTopWidth), '0px');
+    assert.equal(await bullet.evaluate(element => getComputedStyle(element).borderTopWidth), '0px');
     await button(mona, 'Remind me').click();
     await mona.getByText('also get an e-mail at mona@example.com').waitFor();
 
@@ -124,7 +124,7 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await box.uncheck();
     await box.and(mona.locator('[aria-busy=false]:not(:checked)')).waitFor();
     assert.equal((await stored()).off, true);
-    await link(mona).click();
+    await savedLink(mona).click();
     await button(mona, 'Remind me').click();
     await mona.getByText('No e-mail will be sent').waitFor();
 
@@ -151,20 +151,20 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
 
   test('overdue reminders are listed, and a reminder weeks later notifies when due', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('reminders', ['bob', 'remy']);
-    const left = await cluster.room('left behind', ['bob', 'remy'], { visibility: 'VISIBILITY_PRIVATE' });
-    const keep = async (room: string, text: string, days?: number): Promise<void> => {
-      const seq = String(await cluster.say('bob', room, text));
+    const room = await cluster.createRoom('reminders', ['bob', 'remy']);
+    const left = await cluster.createRoom('left behind', ['bob', 'remy'], { visibility: 'VISIBILITY_PRIVATE' });
+    const save = async (room: string, text: string, days?: number): Promise<void> => {
+      const seq = String(await cluster.send('bob', room, text));
       const remindAt = days && new Date(Date.now() + days * DAY_MS).toISOString();
       await cluster.call('remy', 'MessageService/SaveMessage', { room, seq, remindAt });
     };
-    await keep(room, 'Pay the rent', -1);
+    await save(room, 'Pay the rent', -1);
     // Longer than the maximum delay of a timer.
-    await keep(room, 'Renew the permit', 40);
-    await keep(left, 'Out of reach');
+    await save(room, 'Renew the permit', 40);
+    await save(left, 'Out of reach');
     await cluster.call('remy', 'RoomService/LeaveRoom', { room: left });
 
-    const remy = await people.sit('remy', {
+    const remy = await people.openAs('remy', {
       path: `/rooms/${room}`,
       serviceWorkers: 'block',
       prepare: async page => {
@@ -175,23 +175,25 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     });
     // Once this button appears, the page knows the cluster's time, so its clock can be advanced.
     await button(remy, 'Attach files').waitFor();
-    await link(remy).getByText('1 due').click();
+    await savedLink(remy).getByText('1 due').click();
     await remy.locator('.excerpts > li.new:first-child', { hasText: 'Pay the rent' }).getByText('Due:').waitFor();
     await item(remy, 'Renew the permit').getByText('Reminder:').waitFor();
     await button(item(remy, 'no longer available'), 'Remove from saved').click();
     await item(remy, 'no longer available').waitFor({ state: 'detached' });
     await remy.waitForFunction(() => announced.includes('Removed from saved'));
     await button(item(remy, 'Pay the rent'), 'Clear reminder').click();
-    await link(remy).locator('.badge').waitFor({ state: 'detached' });
+    await savedLink(remy).locator('.badge').waitFor({ state: 'detached' });
     assert.deepEqual(await remy.evaluate(() => caughtNotifications), []);
 
     // Simulates a laptop waking up: the time jumps, and no timer has run in between.
     await remy.clock.setSystemTime(Date.now() + 41 * DAY_MS);
     await remy.clock.fastForward(60_000);
     await remy.locator('.excerpts > li.new:first-child', { hasText: 'Renew the permit' }).waitFor();
-    await link(remy).getByText('1 due').waitFor();
+    await savedLink(remy).getByText('1 due').waitFor();
     await remy.waitForFunction(() => announced.some(text => text.startsWith('A reminder is due')));
-    await remy.waitForFunction(() => caughtNotifications.length === 1 && caughtNotifications[0]?.body.startsWith('A reminder is due'));
+    await remy.waitForFunction(
+      () => caughtNotifications.length === 1 && caughtNotifications[0]?.body.startsWith('A reminder is due'),
+    );
     await button(item(remy, 'Renew the permit'), 'Remove from saved').click();
     await remy.waitForFunction(() => caughtNotifications[0]?.isClosed);
     await item(remy, 'Pay the rent').getByRole('link').click();

@@ -5,17 +5,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
-import { hears, type People } from './people.ts';
+import { type People, waitForMessage } from './people.ts';
 
-const focused = (page: Page): Promise<string> => page.evaluate(() => document.activeElement?.textContent ?? '');
+const focusedText = (page: Page): Promise<string> => page.evaluate(() => document.activeElement?.textContent ?? '');
 
 export function search(world: () => { cluster: Cluster; people: People }): void {
   test('a keyboard user can open a search result and return to the list', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('findings', ['alice', 'bob', 'carol']);
-    await cluster.say('bob', room, 'The heron stands in the *pond* again');
-    for (let at = 0; at < 40; at++) await cluster.say('carol', room, `nothing ${at}`);
-    const last = await cluster.say('carol', room, 'Two herons now: one heron, another heron');
+    const room = await cluster.createRoom('findings', ['alice', 'bob', 'carol']);
+    await cluster.send('bob', room, 'The heron stands in the *pond* again');
+    for (let index = 0; index < 40; index++) await cluster.send('carol', room, `nothing ${index}`);
+    const last = await cluster.send('carol', room, 'Two herons now: one heron, another heron');
     const isFound = async (): Promise<boolean> => {
       const body = { text: 'heron*', rooms: [room] };
       const { hits = [] } = await cluster.call<{ hits?: { event: { seq: string } }[] }>(
@@ -27,7 +27,7 @@ export function search(world: () => { cluster: Cluster; people: People }): void 
     };
     while (!(await isFound()));
 
-    const alice = await people.sit('alice', { path: '/browse' });
+    const alice = await people.openAs('alice', { path: '/browse' });
     await alice.getByRole('button', { name: /^Search or jump/ }).waitFor();
     await alice.keyboard.press('Control+k');
     await alice.keyboard.type('heron*');
@@ -41,12 +41,12 @@ export function search(world: () => { cluster: Cluster; people: People }): void 
     await alice.keyboard.press('ArrowDown');
     await alice.keyboard.press('ArrowDown');
     await alice.keyboard.press('Enter');
-    await hears(alice, 'stands in the pond');
+    await waitForMessage(alice, 'stands in the pond');
     await alice.locator('.message:focus', { hasText: 'stands in the pond' }).waitFor();
     await alice.getByRole('link', { name: 'Back to results' }).press('Enter');
     await hits.nth(1).waitFor();
     await alice.locator('.hits a:focus').waitFor();
-    assert.match(await focused(alice), /The heron stands/);
+    assert.match(await focusedText(alice), /The heron stands/);
 
     await alice.getByRole('button', { name: 'Mentions me' }).click();
     await alice.getByText('No results').waitFor();

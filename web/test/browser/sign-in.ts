@@ -9,7 +9,7 @@ import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';
 
 /** Browsers only allow passkeys for host names, not for IP addresses. */
-const named = (address: string): string => address.replace('127.0.0.1', 'localhost');
+const withLocalhost = (address: string): string => address.replace('127.0.0.1', 'localhost');
 
 export async function signOut(page: Page, name: string): Promise<void> {
   await page.getByRole('button', { name, exact: true }).click();
@@ -21,11 +21,11 @@ export async function signOut(page: Page, name: string): Promise<void> {
  * Returns credentials as 1Password, Bitwarden and KeePassXC do: as objects that the browser did not create, whose
  * `toJSON` throws (bitwarden/clients#12060, keepassxc-browser#2298).
  */
-function likePasswordManager(): void {
+function imitatePasswordManager(): void {
   for (const name of ['create', 'get'] as const) {
-    const own = navigator.credentials[name].bind(navigator.credentials);
-    navigator.credentials[name] = async (asked?: object) => {
-      const { id, rawId, type, response } = (await own(asked)) as PublicKeyCredential;
+    const original = navigator.credentials[name].bind(navigator.credentials);
+    navigator.credentials[name] = async (options?: object) => {
+      const { id, rawId, type, response } = (await original(options)) as PublicKeyCredential;
       return Object.setPrototypeOf({ id, rawId, type, response }, PublicKeyCredential.prototype);
     };
   }
@@ -33,8 +33,8 @@ function likePasswordManager(): void {
 
 /** Adds a virtual authenticator that has already verified its user. */
 async function addAuthenticator(page: Page): Promise<void> {
-  await page.addInitScript(likePasswordManager);
-  await page.evaluate(likePasswordManager);
+  await page.addInitScript(imitatePasswordManager);
+  await page.evaluate(imitatePasswordManager);
   const browser = await page.context().newCDPSession(page);
   await browser.send('WebAuthn.enable');
   await browser.send('WebAuthn.addVirtualAuthenticator', {
@@ -53,23 +53,23 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
   test('preferences do not leak to the next user of a browser', async () => {
     const { cluster, people } = world();
     const settings = '{"another client":1}';
-    const own = { theme: 'dark', language: '', quietFrom: '', quietTo: '' };
+    const preferences = { theme: 'dark', language: '', quietFrom: '', quietTo: '' };
     await cluster.call('carol', 'AccountService/SetSettings', { settings });
-    await cluster.call('dave', 'AccountService/SetSettings', { settings: JSON.stringify({ web: own }) });
-    const first = await people.sit('', { path: '/settings' });
+    await cluster.call('dave', 'AccountService/SetSettings', { settings: JSON.stringify({ web: preferences }) });
+    const first = await people.openAs('', { path: '/settings' });
     await first.getByRole('button', { name: 'Continue as dave' }).click();
     const second = await first.context().newPage();
     await second.goto('/settings');
-    const show = async (name: string, theme: string): Promise<void> => {
+    const waitForTheme = async (name: string, theme: string): Promise<void> => {
       for (const page of [first, second]) {
         await page.getByRole('button', { name, exact: true }).waitFor();
         await page.locator(`html[data-theme=${theme}]`).waitFor();
       }
     };
-    await show('dave', 'dark');
+    await waitForTheme('dave', 'dark');
     await signOut(first, 'dave');
     await first.getByRole('button', { name: 'Continue as carol' }).click();
-    await show('carol', 'auto');
+    await waitForTheme('carol', 'auto');
     const account = await cluster.call<{ settings: string }>('carol', 'AccountService/GetAccount');
     assert.equal(account.settings, settings);
     await first.context().close();
@@ -77,7 +77,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
 
   test('a passkey signs the user in until it is revoked', async () => {
     const { cluster, people } = world();
-    const page = await people.sit('', { baseURL: named(cluster.address(0)), path: '/settings' });
+    const page = await people.openAs('', { baseURL: withLocalhost(cluster.pageUrl(0)), path: '/settings' });
     await addAuthenticator(page);
     await page.getByRole('button', { name: 'Sign in with a passkey' }).click();
     await page.getByRole('alert').getByText('No passkey was selected').waitFor();
@@ -101,10 +101,10 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
 
   test('invited users join with a password or passkey, and sign-in failures are explained', async () => {
     const { cluster, people } = world();
-    const company = await cluster.company('Acme');
-    const baseURL = named(company.address);
+    const router = await cluster.startSignInRouter('Acme');
+    const baseURL = withLocalhost(router.address);
     try {
-      const alice = await people.sit('alice', { path: '/people' });
+      const alice = await people.openAs('alice', { path: '/people' });
       const invite = async (name: string): Promise<string> => {
         await alice.getByRole('button', { name: 'Invite' }).click();
         await alice.getByLabel('Name', { exact: true }).fill(name);
@@ -116,7 +116,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
       };
       const [forIda, forRaj, forKim] = [await invite('Ida'), await invite('Raj'), await invite('Kim')];
 
-      const ida = await people.sit('', { baseURL, path: forIda });
+      const ida = await people.openAs('', { baseURL, path: forIda });
       await ida.getByRole('heading', { name: 'Join Acme' }).waitFor();
       await ida.getByLabel('Password').fill('a sentence to remember');
       await ida.getByRole('button', { name: 'Join' }).click();
@@ -134,7 +134,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
       await ida.getByRole('button', { name: 'Join' }).click();
       await ida.getByRole('button', { name: 'Kim', exact: true }).waitFor();
 
-      const raj = await people.sit('', { baseURL, path: forRaj });
+      const raj = await people.openAs('', { baseURL, path: forRaj });
       await addAuthenticator(raj);
       await raj.getByRole('button', { name: 'Use a passkey instead' }).click();
       await raj.getByRole('button', { name: 'Join' }).click();
@@ -148,7 +148,7 @@ export function signIn(world: () => { cluster: Cluster; people: People }): void 
       await raj.getByRole('heading', { name: 'Sign in to Acme' }).waitFor();
       await Promise.all([alice, ida, raj].map(page => page.context().close()));
     } finally {
-      await company.stop();
+      await router.stop();
     }
   });
 }

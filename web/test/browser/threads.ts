@@ -2,24 +2,24 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import { provision } from './directory.ts';
-import { field, hears, type People, PHONE, sees, write } from './people.ts';
+import { composer, type People, PHONE, sendMessage, waitForMessage, waitUntilInView } from './people.ts';
 
 async function makeGroup(cluster: Cluster, name: string, members: string[]): Promise<void> {
-  const people = await Promise.all(members.map(member => cluster.person(member)));
+  const people = await Promise.all(members.map(member => cluster.personId(member)));
   await provision(cluster, 'Group', { displayName: name, members: people.map(value => ({ value })) });
 }
 
 export function threads(world: () => { cluster: Cluster; people: People }): void {
   test('replies appear in the side panel, and the room shows their count', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('threads', ['alice', 'bob', 'carol']);
+    const room = await cluster.createRoom('threads', ['alice', 'bob', 'carol']);
     const path = `/rooms/${room}`;
     const [alice, bob, carol] = await Promise.all([
-      people.sit('alice', { path }),
-      people.sit('bob', { path, router: 1 }),
-      people.sit('carol', { path }),
+      people.openAs('alice', { path }),
+      people.openAs('bob', { path, router: 1 }),
+      people.openAs('carol', { path }),
     ]);
-    await write(alice, 'Who has the key?');
+    await sendMessage(alice, 'Who has the key?');
     await bob.locator('.message', { hasText: 'Who has the key?' }).hover();
     await bob.getByRole('button', { name: 'Reply in thread' }).click();
     const reply = bob.getByRole('textbox', { name: 'Reply' });
@@ -33,16 +33,16 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
     await reply.fill('I do, until noon');
     await reply.press('Enter');
     await alice.getByRole('button', { name: '1 reply' }).click();
-    const beside = alice.getByRole('complementary', { name: 'Thread' });
-    await beside.locator('.message', { hasText: 'until noon' }).waitFor();
-    await write(alice, 'another matter');
-    await beside.getByRole('textbox', { name: 'Reply' }).fill('Thanks');
-    await beside.getByRole('textbox', { name: 'Reply' }).press('Enter');
+    const panel = alice.getByRole('complementary', { name: 'Thread' });
+    await panel.locator('.message', { hasText: 'until noon' }).waitFor();
+    await sendMessage(alice, 'another matter');
+    await panel.getByRole('textbox', { name: 'Reply' }).fill('Thanks');
+    await panel.getByRole('textbox', { name: 'Reply' }).press('Enter');
     await bob.locator('.thread .message', { hasText: 'Thanks' }).waitFor();
-    await hears(bob, 'another matter');
+    await waitForMessage(bob, 'another matter');
     await bob.getByRole('button', { name: '2 replies' }).waitFor();
     // A user outside the thread sees only the reply count, and the room counts as read without the replies.
-    await cluster.readToEnd('carol', room);
+    await cluster.waitUntilRead('carol', room);
     assert.deepEqual(await carol.locator('.message .text').allInnerTexts(), ['Who has the key?', 'another matter']);
     await carol.getByRole('button', { name: '2 replies 2 new' }).click();
     await carol.locator('.thread .message', { hasText: 'Thanks' }).waitFor();
@@ -62,18 +62,18 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
 
   test('a link to a reply opens its thread on a phone and marks it as read', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('long thread', ['alice', 'bob']);
-    const root = await cluster.say('alice', room, 'Ideas?');
+    const room = await cluster.createRoom('long thread', ['alice', 'bob']);
+    const root = await cluster.send('alice', room, 'Ideas?');
     // More replies than the room loads initially.
     const replies = 45;
     await Promise.all(
-      Array.from({ length: replies }, (_, at) =>
-        cluster.call('bob', 'MessageService/SendMessage', { room, threadSeq: String(root), text: `idea ${at}` }),
+      Array.from({ length: replies }, (_, index) =>
+        cluster.call('bob', 'MessageService/SendMessage', { room, threadSeq: String(root), text: `idea ${index}` }),
       ),
     );
-    const alice = await people.sit('alice', { path: `/rooms/${room}/${root + replies}`, ...PHONE });
-    await sees(alice.locator('.thread .message.sought'));
-    await cluster.readToEnd('alice', room);
+    const alice = await people.openAs('alice', { path: `/rooms/${room}/${root + replies}`, ...PHONE });
+    await waitUntilInView(alice.locator('.thread .message.sought'));
+    await cluster.waitUntilRead('alice', room);
     await alice.getByRole('button', { name: 'Close' }).tap();
     await alice.getByRole('button', { name: `${replies} replies` }).waitFor();
     assert.equal(await alice.locator('.message').count(), 1);
@@ -91,20 +91,20 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
 
   test('@ suggests users and groups, and group members are notified', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('groups', ['alice', 'bob', 'carol']);
+    const room = await cluster.createRoom('groups', ['alice', 'bob', 'carol']);
     await makeGroup(cluster, 'Field service', ['bob']);
-    const alice = await people.sit('alice', { path: `/rooms/${room}` });
+    const alice = await people.openAs('alice', { path: `/rooms/${room}` });
     const [bob, carol] = await Promise.all([
-      people.sit('bob', { path: '/mentions' }),
-      people.sit('carol', { path: `/rooms/${room}` }),
+      people.openAs('bob', { path: '/mentions' }),
+      people.openAs('carol', { path: `/rooms/${room}` }),
     ]);
-    await field(alice).pressSequentially('Ask @fie');
+    await composer(alice).pressSequentially('Ask @fie');
     await alice.getByRole('option', { name: 'Field service' }).waitFor();
-    await field(alice).press('Enter');
-    await field(alice).pressSequentially('and @bo');
+    await composer(alice).press('Enter');
+    await composer(alice).pressSequentially('and @bo');
     await alice.getByRole('option', { name: 'bob' }).waitFor();
-    await field(alice).press('Escape');
-    await field(alice).press('Enter');
+    await composer(alice).press('Escape');
+    await composer(alice).press('Enter');
     await alice.getByLabel('No one (keep as plain text)').check();
     await alice.keyboard.press('Enter');
 

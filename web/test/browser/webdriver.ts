@@ -14,13 +14,13 @@ const DISPLAY = '/usr/bin/Xvfb';
 const ELEMENT = 'element-6066-11e4-a52e-4f735466cecf';
 
 /** Generous, because the machine may be overloaded. */
-const PATIENCE_MS = 120_000;
-const MOST_TRIES = 5;
-const MOVED = /stale element|click intercepted|not interactable/;
+const TIMEOUT_MS = 120_000;
+const MAX_ATTEMPTS = 5;
+const RETRYABLE_CLICK_ERROR = /stale element|click intercepted|not interactable/;
 
 type Element = { [ELEMENT]: string };
 
-export const missing = [DRIVER, DISPLAY].find(program => !existsSync(program));
+export const missingProgram = [DRIVER, DISPLAY].find(program => !existsSync(program));
 
 export class WebKit {
   private constructor(
@@ -52,10 +52,10 @@ export class WebKit {
         NO_AT_BRIDGE: '1',
       };
       const driver = await startDriver(env, children);
-      const capabilities = { alwaysMatch: { timeouts: { script: PATIENCE_MS, pageLoad: PATIENCE_MS } } };
-      const { sessionId } = await ask<{ sessionId: string }>(`${driver}/session`, { capabilities });
+      const capabilities = { alwaysMatch: { timeouts: { script: TIMEOUT_MS, pageLoad: TIMEOUT_MS } } };
+      const { sessionId } = await post<{ sessionId: string }>(`${driver}/session`, { capabilities });
       const browser = new WebKit(`${driver}/session/${sessionId}`, stop);
-      await ask(`${browser.session}/url`, { url: address });
+      await post(`${browser.session}/url`, { url: address });
       return browser;
     } catch (error) {
       await stop();
@@ -64,7 +64,7 @@ export class WebKit {
   }
 
   /** Waits for an element that matches `selector` and contains `text`, and returns the last match. */
-  async shows(selector: string, text = ''): Promise<Element> {
+  async waitFor(selector: string, text = ''): Promise<Element> {
     const script = `const [selector, text] = arguments;
       return new Promise(resolve => {
         const check = () => {
@@ -80,17 +80,17 @@ export class WebKit {
         document.addEventListener('focusin', check);
         check();
       });`;
-    return ask<Element>(`${this.session}/execute/sync`, { script, args: [selector, text] });
+    return post<Element>(`${this.session}/execute/sync`, { script, args: [selector, text] });
   }
 
   /** Clicks an element, and retries if it is rendered again between the lookup and the click. */
   async click(selector: string, text?: string): Promise<void> {
     for (;;) {
-      const { [ELEMENT]: element } = await this.shows(selector, text);
+      const { [ELEMENT]: element } = await this.waitFor(selector, text);
       try {
-        return await ask(`${this.session}/element/${element}/click`, {});
+        return await post(`${this.session}/element/${element}/click`, {});
       } catch (error) {
-        if (!MOVED.test(String(error))) throw error;
+        if (!RETRYABLE_CLICK_ERROR.test(String(error))) throw error;
       }
     }
   }
@@ -100,17 +100,17 @@ export class WebKit {
    * may have taken, so this retries.
    */
   async follow(path: string): Promise<void> {
-    const here = { script: 'return location.pathname', args: [] };
-    for (let tries = 0; tries < 10; tries++) {
+    const getPath = { script: 'return location.pathname', args: [] };
+    for (let attempt = 0; attempt < 10; attempt++) {
       await this.click(`a[href="${path}"]`);
-      if ((await ask(`${this.session}/execute/sync`, here)) === path) return;
+      if ((await post(`${this.session}/execute/sync`, getPath)) === path) return;
     }
     throw new Error(`the link to ${path} leads elsewhere`);
   }
 
   /** Selects a file in a file input. */
-  async choose(selector: string, path: string): Promise<void> {
-    await ask(`${this.session}/element/${(await this.shows(selector))[ELEMENT]}/value`, { text: path });
+  async selectFile(selector: string, path: string): Promise<void> {
+    await post(`${this.session}/element/${(await this.waitFor(selector))[ELEMENT]}/value`, { text: path });
   }
 
   /**
@@ -123,7 +123,7 @@ export class WebKit {
       for (const type of ['pointerover', 'pointerdown', 'pointerup', 'pointerout']) fire(element, type, true);
       for (let at = element; at; at = at.parentElement) fire(at, 'pointerleave', false);
       element.click();`;
-    await ask(`${this.session}/execute/sync`, { script, args: [await this.shows(selector, text)] });
+    await post(`${this.session}/execute/sync`, { script, args: [await this.waitFor(selector, text)] });
   }
 
   /** Types characters and WebDriver key codes, while holding down the keys in `held`. */
@@ -134,7 +134,7 @@ export class WebKit {
       { type: 'keyDown', value },
       { type: 'keyUp', value },
     ]);
-    await ask(`${this.session}/actions`, {
+    await post(`${this.session}/actions`, {
       actions: [{ type: 'key', id: 'keys', actions: [...down, ...keys, ...up] }],
     });
   }
@@ -145,10 +145,10 @@ export class WebKit {
   }
 }
 
-async function ask<Answer>(address: string, body: object): Promise<Answer> {
-  const answer = await fetch(address, { method: 'POST', body: JSON.stringify(body) });
-  const { value } = (await answer.json()) as { value: Answer & { error?: string; message?: string } };
-  if (!answer.ok) throw new Error(`${new URL(address).pathname}: ${value.error}: ${value.message}`);
+async function post<Result>(address: string, body: object): Promise<Result> {
+  const response = await fetch(address, { method: 'POST', body: JSON.stringify(body) });
+  const { value } = (await response.json()) as { value: Result & { error?: string; message?: string } };
+  if (!response.ok) throw new Error(`${new URL(address).pathname}: ${value.error}: ${value.message}`);
   return value;
 }
 
@@ -157,7 +157,7 @@ async function ask<Answer>(address: string, body: object): Promise<Answer> {
  * port first.
  */
 async function startDriver(env: NodeJS.ProcessEnv, children: ChildProcess[]): Promise<string> {
-  for (let tries = 0; tries < MOST_TRIES; tries++) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const port = await freePort();
     const driver = spawn(DRIVER, ['--host=127.0.0.1', `--port=${port}`], { stdio: 'ignore', env });
     children.push(driver);

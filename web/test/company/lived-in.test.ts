@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { Cluster } from '../browser/cluster.ts';
-import { field, People, PHONE } from '../browser/people.ts';
+import { composer, People, PHONE } from '../browser/people.ts';
 import { longestTask } from '../browser/tasks.ts';
 
 interface Company {
@@ -16,11 +16,11 @@ interface Company {
 }
 
 /** The promised maximum task duration, on a processor that is `SLOWDOWN` times slower than this machine's. */
-const MOST_MS = 50;
-const SLOWER = 4;
+const MAX_TASK_MS = 50;
+const SLOWDOWN = 4;
 /** A busy machine inflates even CPU time, because of shared caches. */
-const ALLOWED_MS = process.env.TIMES_COUNT ? MOST_MS : MOST_MS * SLOWER;
-const TIMES = 5;
+const ALLOWED_MS = process.env.TIMES_COUNT ? MAX_TASK_MS : MAX_TASK_MS * SLOWDOWN;
+const RUNS = 5;
 
 const data = process.env.COMPANY ?? '';
 const company = JSON.parse(readFileSync(join(data, 'company.json'), 'utf8')) as Company;
@@ -40,30 +40,30 @@ describe('in a sample company', () => {
 
   test('no kind of message overflows a phone’s screen', async () => {
     const kinds = ['code', 'table', 'long word', 'long link', 'text in ar', 'several files', 'a file with a long name'];
-    const alice = await people.sit('alice', PHONE);
+    const alice = await people.openAs('alice', PHONE);
     for (const kind of kinds) {
       const { room = '', seq } = company.special[kind] ?? {};
       await alice.goto(`${pathOf(room)}/${seq}`);
       await alice.locator(`.message.sought[data-seq="${seq}"]:focus`).waitFor();
-      const over = await alice.locator('.scroller').evaluate(list => list.scrollWidth - list.clientWidth);
-      assert.equal(over, 0, kind);
+      const overflow = await alice.locator('.scroller').evaluate(list => list.scrollWidth - list.clientWidth);
+      assert.equal(overflow, 0, kind);
     }
     await alice.context().close();
   });
 
   test('a long sidebar reveals the open room and unread rooms', async () => {
-    const carol = await people.sit('carol', {
+    const carol = await people.openAs('carol', {
       path: pathOf(company.busiest.room),
       viewport: { width: 1280, height: 500 },
     });
-    const isInList = (selector: string): Promise<unknown> =>
+    const waitUntilInSidebar = (selector: string): Promise<unknown> =>
       carol.waitForFunction(selector => {
-        const [link, list] = [selector, '.room-lists nav'].map(one =>
-          document.querySelector(one)?.getBoundingClientRect(),
+        const [link, list] = [selector, '.room-lists nav'].map(query =>
+          document.querySelector(query)?.getBoundingClientRect(),
         );
         return link && list && link.top >= list.top && link.bottom <= list.bottom;
       }, selector);
-    await isInList('.room-link[aria-current]');
+    await waitUntilInSidebar('.room-link[aria-current]');
     await carol.locator('.out-of-sight.below').click();
     await carol.locator('.out-of-sight.above').waitFor();
     await carol.getByRole('button', { name: 'Add to favourites' }).click();
@@ -79,25 +79,25 @@ describe('in a sample company', () => {
   });
 
   test('typing, scrolling and switching rooms cause no long tasks on a slow processor', async t => {
-    const alice = await people.sit('alice', { path: pathOf(company.busiest.room) });
+    const alice = await people.openAs('alice', { path: pathOf(company.busiest.room) });
     await alice.locator('.message').last().waitFor();
     const rooms = Object.keys(company.rooms).filter(room => company.rooms[room]?.members.includes('alice'));
-    const acts: Record<string, (time: number) => Promise<unknown>> = {
-      typing: () => field(alice).pressSequentially('a sentence that the user writes ', { delay: 30 }),
+    const actions: Record<string, (run: number) => Promise<unknown>> = {
+      typing: () => composer(alice).pressSequentially('a sentence that the user writes ', { delay: 30 }),
       scrolling: () => scroll(alice),
-      'switching rooms': time => enter(alice, rooms[time * 3] ?? ''),
+      'switching rooms': run => openRoom(alice, rooms[run * 3] ?? ''),
     };
-    for (const [name, act] of Object.entries(acts)) {
+    for (const [name, action] of Object.entries(actions)) {
       const longest: number[] = [];
-      for (let time = 0; time < TIMES; time++) longest.push(SLOWER * (await longestTask(alice, () => act(time))));
-      const median = longest.sort((a, b) => a - b)[Math.floor(TIMES / 2)] ?? 0;
+      for (let run = 0; run < RUNS; run++) longest.push(SLOWDOWN * (await longestTask(alice, () => action(run))));
+      const median = longest.sort((a, b) => a - b)[Math.floor(RUNS / 2)] ?? 0;
       t.diagnostic(`${name}: ${longest.map(Math.round).join(', ')} ms`);
       assert.ok(median < ALLOWED_MS, `${name}: ${median} ms`);
     }
     await alice.context().close();
   });
 
-  test('no page reported an error', () => assert.deepEqual(people.faults, []));
+  test('no page reported an error', () => assert.deepEqual(people.errors, []));
 });
 
 /** Scrolls up by two screens with the mouse wheel. */
@@ -110,13 +110,13 @@ async function scroll(page: Page): Promise<void> {
 }
 
 /** Opens a room without using locators, whose polling would count as tasks of the page. */
-async function enter(page: Page, room: string): Promise<void> {
+async function openRoom(page: Page, room: string): Promise<void> {
   await page.evaluate(async path => {
-    const next = (): Promise<unknown> => new Promise(resolve => setTimeout(resolve, 100));
+    const pause = (): Promise<unknown> => new Promise(resolve => setTimeout(resolve, 100));
     document.querySelector<HTMLElement>(`.room-link[href="${path}"]`)?.click();
     // Rows are rendered a few at a time.
     for (let [rows, before] = [0, 0]; !rows || rows !== before; ) {
-      await next();
+      await pause();
       [before, rows] = [rows, document.querySelectorAll('.row').length];
     }
   }, pathOf(room));

@@ -3,7 +3,7 @@
 import type { BrowserContext } from 'playwright-core';
 import type { Channel, PushService } from './service.ts';
 
-export interface Shown {
+export interface ShownNotification {
   title: string;
   body: string;
   /** The path that a tap opens. */
@@ -13,17 +13,17 @@ export interface Shown {
 export interface Device {
   channel(): Channel | undefined;
   /** Returns the notifications that are currently shown. */
-  shown(): Promise<Shown[]>;
+  shown(): Promise<ShownNotification[]>;
   /** Dismisses all notifications. */
   clear(): Promise<void>;
 }
 
-declare function pushVendor(act: string, key?: string): Promise<object | undefined>;
+declare function pushVendor(action: string, key?: string): Promise<object | undefined>;
 
 function replacePushManager(): void {
   if (!('PushManager' in window)) return;
-  const wrap = (found?: object) =>
-    found ? { ...found, toJSON: () => found, unsubscribe: () => pushVendor('unsubscribe') } : null;
+  const wrap = (subscription?: object) =>
+    subscription ? { ...subscription, toJSON: () => subscription, unsubscribe: () => pushVendor('unsubscribe') } : null;
   Object.assign(PushManager.prototype, {
     getSubscription: () => pushVendor('get').then(wrap),
     subscribe: ({ applicationServerKey }: { applicationServerKey: Uint8Array }) =>
@@ -38,13 +38,13 @@ function replacePushManager(): void {
 function lockNotifications(): void {
   if (!isSecureContext) return;
   const { showNotification } = ServiceWorkerRegistration.prototype;
-  ServiceWorkerRegistration.prototype.showNotification = async function (...given) {
-    await navigator.locks.request('notify', () => showNotification.apply(this, given));
+  ServiceWorkerRegistration.prototype.showNotification = async function (...args) {
+    await navigator.locks.request('notify', () => showNotification.apply(this, args));
   };
 }
 
 /** Attaches a mock device to the browser context, through an extra tab that runs no client code. */
-export async function attach(context: BrowserContext, origin: string, service: PushService): Promise<Device> {
+export async function attachDevice(context: BrowserContext, origin: string, service: PushService): Promise<Device> {
   const tab = await context.newPage();
   await tab.goto(`${origin}/licences.txt`);
   const devtools = await context.newCDPSession(tab);
@@ -59,9 +59,9 @@ export async function attach(context: BrowserContext, origin: string, service: P
     // The browser may already be closed.
     devtools.send('ServiceWorker.deliverPushMessage', push).catch(() => undefined);
   };
-  await context.exposeFunction('pushVendor', (act: string, key: string) => {
-    if (act === 'subscribe') channel ??= service.subscribe(key).on('push', deliver);
-    if (act === 'unsubscribe') {
+  await context.exposeFunction('pushVendor', (action: string, key: string) => {
+    if (action === 'subscribe') channel ??= service.subscribe(key).on('push', deliver);
+    if (action === 'unsubscribe') {
       service.channels.delete(channel?.endpoint ?? '');
       channel = undefined;
     }
@@ -69,12 +69,12 @@ export async function attach(context: BrowserContext, origin: string, service: P
   });
   await context.addInitScript(replacePushManager);
   await context.addInitScript(lockNotifications);
-  const look = (closes: boolean): Promise<Shown[]> =>
-    tab.evaluate(async closes => {
+  const list = (shouldClose: boolean): Promise<ShownNotification[]> =>
+    tab.evaluate(async shouldClose => {
       const registration = await navigator.serviceWorker.getRegistration();
       const all: Notification[] = await navigator.locks.request('notify', () => registration?.getNotifications() ?? []);
-      if (closes) for (const one of all) one.close();
+      if (shouldClose) for (const notification of all) notification.close();
       return all.map(({ title, body, data }) => ({ title, body, data }));
-    }, closes);
-  return { channel: () => channel, shown: () => look(false), clear: async () => void (await look(true)) };
+    }, shouldClose);
+  return { channel: () => channel, shown: () => list(false), clear: async () => void (await list(true)) };
 }

@@ -13,16 +13,16 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 
-const PATIENCE_MS = 60_000;
-const bytes = (text = ''): Buffer => Buffer.from(text, 'base64url');
+const TIMEOUT_MS = 60_000;
+const fromBase64 = (text = ''): Buffer => Buffer.from(text, 'base64url');
 
 /** A subscription. It emits `push` with each accepted body. */
 export class Channel extends EventEmitter {
   readonly bodies: Buffer[] = [];
   /** The statuses of the next responses, after which 201 is returned. 0 means no response at all. */
-  readonly answers: number[] = [];
+  readonly nextStatuses: number[] = [];
   /** The arrival time of each request. */
-  readonly tries: number[] = [];
+  readonly requestTimes: number[] = [];
   private readonly ecdh = createECDH('prime256v1');
   readonly keys = { p256dh: this.ecdh.generateKeys('base64url'), auth: randomBytes(16).toString('base64url') };
 
@@ -35,16 +35,18 @@ export class Channel extends EventEmitter {
 
   /** Waits for at least `count` pushes, and returns all decrypted payloads. */
   async texts(count = 0): Promise<string[]> {
-    while (this.bodies.length < count) await once(this, 'push', { signal: AbortSignal.timeout(PATIENCE_MS) });
+    while (this.bodies.length < count) await once(this, 'push', { signal: AbortSignal.timeout(TIMEOUT_MS) });
     return this.bodies.map(body => this.decrypt(body));
   }
 
   decrypt(body: Buffer): string {
     const [salt, sender] = [body.subarray(0, 16), body.subarray(21, 86)];
-    const info = Buffer.concat([Buffer.from('WebPush: info\0'), bytes(this.keys.p256dh), sender]);
-    const secret = Buffer.from(hkdfSync('sha256', this.ecdh.computeSecret(sender), bytes(this.keys.auth), info, 32));
-    const derive = (what: string, length: number) =>
-      Buffer.from(hkdfSync('sha256', secret, salt, `Content-Encoding: ${what}\0`, length));
+    const info = Buffer.concat([Buffer.from('WebPush: info\0'), fromBase64(this.keys.p256dh), sender]);
+    const secret = Buffer.from(
+      hkdfSync('sha256', this.ecdh.computeSecret(sender), fromBase64(this.keys.auth), info, 32),
+    );
+    const derive = (label: string, length: number) =>
+      Buffer.from(hkdfSync('sha256', secret, salt, `Content-Encoding: ${label}\0`, length));
     const cipher = createDecipheriv('aes-128-gcm', derive('aes128gcm', 16), derive('nonce', 12)).setAuthTag(
       body.subarray(-16),
     );
@@ -55,7 +57,7 @@ export class Channel extends EventEmitter {
 
 export class PushService {
   /** The protocol violations of senders. */
-  readonly faults: unknown[] = [];
+  readonly errors: unknown[] = [];
   readonly channels = new Map<string, Channel>();
   readonly host: string;
 
@@ -66,8 +68,8 @@ export class PushService {
   ) {
     this.host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     server.on('request', (request, response) =>
-      this.take(request, response).catch((fault: unknown) => {
-        this.faults.push(fault);
+      this.handleRequest(request, response).catch((error: unknown) => {
+        this.errors.push(error);
         response.writeHead(400).end();
       }),
     );
@@ -86,13 +88,13 @@ export class PushService {
 
   /** Creates a subscription. `serverKey` is in base64. */
   subscribe(serverKey: string): Channel {
-    const channel = new Channel(`https://${this.host}/push/${randomUUID()}`, bytes(serverKey));
+    const channel = new Channel(`https://${this.host}/push/${randomUUID()}`, fromBase64(serverKey));
     this.channels.set(channel.endpoint, channel);
     return channel;
   }
 
   /** Responds to an autopush frame from Firefox. */
-  hear(frame: string, send: (frame: object) => void): void {
+  handleFrame(frame: string, send: (frame: object) => void): void {
     const { messageType, channelID, key = '' } = JSON.parse(frame) as Record<string, string>;
     if (messageType === 'hello') send({ messageType, status: 200, uaid: randomUUID(), use_webpush: true });
     if (messageType !== 'register') return;
@@ -113,7 +115,7 @@ export class PushService {
     this.server.close().closeAllConnections();
   }
 
-  private async take(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+  private async handleRequest(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const [{ method, url, headers }, body] = [request, await buffer(request)];
     assert.notEqual(url, '/moved', 'a redirect was followed');
     const channel = this.channels.get(`https://${headers.host}${url}`);
@@ -125,8 +127,8 @@ export class PushService {
     );
     assert.ok(body.length <= 4096);
     this.checkVapid(headers.authorization ?? '', channel.serverKey);
-    channel.tries.push(performance.now());
-    const status = channel.answers.shift() ?? 201;
+    channel.requestTimes.push(performance.now());
+    const status = channel.nextStatuses.shift() ?? 201;
     if (status === 201) {
       channel.bodies.push(body);
       channel.emit('push', body);
@@ -140,12 +142,15 @@ export class PushService {
   }
 
   private checkVapid(header: string, serverKey: Buffer): void {
-    const [, head, claims, signature, named] = /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), ?k=([\w-]+)$/.exec(header) ?? [];
-    assert.deepEqual([JSON.parse(String(bytes(head))).alg, bytes(named)], ['ES256', serverKey]);
+    const [, head, claims, signature, publicKey] =
+      /^vapid t=([\w-]+)\.([\w-]+)\.([\w-]+), ?k=([\w-]+)$/.exec(header) ?? [];
+    assert.deepEqual([JSON.parse(String(fromBase64(head))).alg, fromBase64(publicKey)], ['ES256', serverKey]);
     const [x, y] = [serverKey.toString('base64url', 1, 33), serverKey.toString('base64url', 33)];
     const key = createPublicKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', x, y } });
-    assert.ok(verify('sha256', Buffer.from(`${head}.${claims}`), { key, dsaEncoding: 'ieee-p1363' }, bytes(signature)));
-    const { aud, exp, sub } = JSON.parse(String(bytes(claims))) as { aud: string; exp: number; sub: string };
+    assert.ok(
+      verify('sha256', Buffer.from(`${head}.${claims}`), { key, dsaEncoding: 'ieee-p1363' }, fromBase64(signature)),
+    );
+    const { aud, exp, sub } = JSON.parse(String(fromBase64(claims))) as { aud: string; exp: number; sub: string };
     assert.equal(aud, `https://${this.host}`);
     assert.ok(exp > Date.now() / 1000 && exp <= Date.now() / 1000 + 24 * 3600);
     assert.match(sub, /^(mailto|https):(?!.*localhost)/);

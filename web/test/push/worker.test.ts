@@ -15,7 +15,7 @@ import { PushService } from './service.ts';
 import { until } from './until.ts';
 
 const NOTIFIED = ['direct', 'group', 'mentioned', 'replied', 'all'];
-const SPARED = ['bystander', 'reader', 'muted', 'busy', 'asleep', 'gone', 'locked'];
+const NOT_NOTIFIED = ['bystander', 'reader', 'muted', 'busy', 'asleep', 'gone', 'locked'];
 const SLOW = ['slow1', 'slow2', 'slow3', 'slow4'];
 const PEOPLE = [
   'alice',
@@ -27,7 +27,7 @@ const PEOPLE = [
   'resting',
   'patient',
   ...NOTIFIED,
-  ...SPARED,
+  ...NOT_NOTIFIED,
   ...SLOW,
 ];
 
@@ -58,34 +58,34 @@ function startWorker(): void {
   worker = spawn(program, ['worker', 'push', ...flags], { env, stdio: ['ignore', 'ignore', 'inherit'] });
 }
 
-const list = (name: string) =>
+const listSubscriptions = (name: string) =>
   cluster.call<ListPushSubscriptionsResponseJson>(name, 'AccountService/ListPushSubscriptions');
 
 /** Signs in as a browser does, and subscribes. */
-async function subscribe(name: string, at = service, more = {}) {
-  const origin = cluster.router(0);
+async function subscribe(name: string, pushService = service, overrides = {}) {
+  const origin = cluster.routerUrl(0);
   const post = async (path: string, headers: object, body = {}): Promise<Response> => {
-    const asked = {
+    const request = {
       method: 'POST',
       headers: { origin, 'content-type': 'application/json', ...headers },
       body: JSON.stringify(body),
     };
-    const answer = await fetch(`${origin}/v1/${path}`, asked);
-    return answer.ok ? answer : assert.fail(await answer.text());
+    const response = await fetch(`${origin}/v1/${path}`, request);
+    return response.ok ? response : assert.fail(await response.text());
   };
   const cookie = (await post('sign-in/demo', {}, { name })).headers
     .getSetCookie()
     .map(line => line.split(';')[0])
     .join('; ');
   const { token } = (await (await post('session/token', { cookie })).json()) as { token: string };
-  const channel = at.subscribe((await list(name)).serverKey ?? '');
-  const wanted = { requestId: crypto.randomUUID(), endpoint: channel.endpoint, ...channel.keys, ...more };
-  await post('call/AccountService/SubscribePush', { authorization: `Bearer ${token}` }, wanted);
+  const channel = pushService.subscribe((await listSubscriptions(name)).serverKey ?? '');
+  const subscription = { requestId: crypto.randomUUID(), endpoint: channel.endpoint, ...channel.keys, ...overrides };
+  await post('call/AccountService/SubscribePush', { authorization: `Bearer ${token}` }, subscription);
   return Object.assign(channel, { signOut: () => post('session/end', { cookie }) });
 }
 
-async function talk(...names: string[]): Promise<string> {
-  const people = await Promise.all(names.map(name => cluster.person(name)));
+async function openDm(...names: string[]): Promise<string> {
+  const people = await Promise.all(names.map(name => cluster.personId(name)));
   const [method, body] = people[1] ? ['OpenGroupTalk', { people }] : ['OpenDirectRoom', { person: people[0] }];
   return (await cluster.call<{ room: { id: string } }>('alice', `RoomService/${method}`, body)).room.id;
 }
@@ -106,12 +106,12 @@ describe('the push worker', () => {
       router,
       readFileSync(router, 'utf8').replace(/demo_people.*/, `demo_people = ${JSON.stringify(PEOPLE)}`),
     );
-    cluster.command('restart', 'router1');
+    cluster.controlProcess('restart', 'router1');
     for (const name of PEOPLE) cluster.token(name);
     await assert.rejects(subscribe('alice'), /NO_PUSH_WORKER/);
     execFileSync(program, ['key', 'vapid', join(folder, 'vapid.key')]);
     startWorker();
-    await until(async () => (await list('alice')).serverKey);
+    await until(async () => (await listSubscriptions('alice')).serverKey);
   });
   after(async () => {
     worker?.kill();
@@ -122,17 +122,17 @@ describe('the push worker', () => {
   describe('while running', { concurrency: true }, () => {
     test('DMs, mentions and replies are pushed unless read, muted or suppressed', async () => {
       const channels = new Map<string, Awaited<ReturnType<typeof subscribe>>>();
-      for (const name of [...NOTIFIED, ...SPARED, 'last']) channels.set(name, await subscribe(name));
-      const room = await cluster.room('ops', ['alice', 'mentioned', 'replied', 'all', ...SPARED]);
-      const threadSeq = await cluster.say('replied', room, 'Who is on call?');
-      const hour = (on: number): string => new Date(Date.now() + on * 3_600_000).toISOString().slice(11, 16);
+      for (const name of [...NOTIFIED, ...NOT_NOTIFIED, 'last']) channels.set(name, await subscribe(name));
+      const room = await cluster.createRoom('ops', ['alice', 'mentioned', 'replied', 'all', ...NOT_NOTIFIED]);
+      const threadSeq = await cluster.send('replied', room, 'Who is on call?');
+      const hour = (offset: number): string => new Date(Date.now() + offset * 3_600_000).toISOString().slice(11, 16);
       const settings = JSON.stringify({ web: { quietFrom: hour(-1), quietTo: hour(1) } });
       await cluster.call('asleep', 'AccountService/SetSettings', { settings });
       await cluster.call('all', 'RoomService/SetRoomNotify', { room, notify: 'ROOM_NOTIFY_ALL' });
       await cluster.call('muted', 'RoomService/SetRoomNotify', { room, notify: 'ROOM_NOTIFY_NOTHING' });
       await cluster.call('busy', 'PersonService/SetAbsence', { absence: { availability: 'AVAILABILITY_BUSY' } });
       await channels.get('gone')?.signOut();
-      const mentions = await Promise.all(['mentioned', ...SPARED.slice(1)].map(name => cluster.person(name)));
+      const mentions = await Promise.all(['mentioned', ...NOT_NOTIFIED.slice(1)].map(name => cluster.personId(name)));
       await cluster.call('alice', 'AccountService/SetPersonActive', { person: mentions.at(-1), active: false });
       const { commit } = await cluster.call<{ commit: { seq: string } }>('alice', 'MessageService/SendMessage', {
         room,
@@ -141,51 +141,52 @@ describe('the push worker', () => {
       });
       await cluster.call('reader', 'MessageService/MarkRead', { room, seq: commit.seq });
       await cluster.call('alice', 'MessageService/SendMessage', { room, threadSeq, text: 'I am' });
-      await cluster.say('alice', await talk('direct'), 'hello');
-      await cluster.say('alice', await talk('group', 'busy'), 'hello');
+      await cluster.send('alice', await openDm('direct'), 'hello');
+      await cluster.send('alice', await openDm('group', 'busy'), 'hello');
       for (const name of NOTIFIED) assert.equal((await channels.get(name)?.texts(1))?.[0], 'messages', name);
       // Any push for the other users would have arrived before this test push.
       await cluster.call('last', 'AccountService/TestPush');
       assert.deepEqual(await channels.get('last')?.texts(1), ['test']);
       assert.deepEqual(
-        SPARED.filter(name => channels.get(name)?.tries.length),
+        NOT_NOTIFIED.filter(name => channels.get(name)?.requestTimes.length),
         [],
       );
     });
 
     test('404 and 410 unsubscribe, 429 and 503 are retried, and redirects are not followed', async () => {
-      const answering = async (status: number) => {
+      const respondingWith = async (status: number) => {
         const channel = await subscribe('flaky');
-        channel.answers.push(status);
+        channel.nextStatuses.push(status);
         return channel;
       };
-      const [limited, down, ...refusing] = await Promise.all([429, 503, 404, 410, 307].map(answering));
+      const [limited, down, ...refusing] = await Promise.all([429, 503, 404, 410, 307].map(respondingWith));
       await cluster.call('flaky', 'AccountService/TestPush');
       await Promise.all([limited?.texts(1), down?.texts(1)]);
-      const [first = 0, second = 0] = limited?.tries ?? [];
+      const [first = 0, second = 0] = limited?.requestTimes ?? [];
       assert.ok(second - first >= 2000, 'Retry-After is respected');
-      await until(async () => (await list('flaky')).subscriptions?.length === 3);
+      await until(async () => (await listSubscriptions('flaky')).subscriptions?.length === 3);
       assert.deepEqual(
-        refusing.map(({ tries }) => tries.length),
+        refusing.map(({ requestTimes }) => requestTimes.length),
         [1, 1, 1],
       );
     });
 
     test('an unresponsive service gets at most 32 concurrent requests and delays no other', async () => {
-      for (const name of SLOW) for (let at = 0; at < 9; at++) (await subscribe(name, slow)).answers.push(0);
+      for (const name of SLOW)
+        for (let index = 0; index < 9; index++) (await subscribe(name, slow)).nextStatuses.push(0);
       const fast = await subscribe('fast');
-      const tries = (): number => [...slow.channels.values()].flatMap(({ tries }) => tries).length;
+      const requestCount = (): number => [...slow.channels.values()].flatMap(({ requestTimes }) => requestTimes).length;
       for (const name of SLOW) await cluster.call(name, 'AccountService/TestPush');
-      await until(() => tries() >= 32);
+      await until(() => requestCount() >= 32);
       await cluster.call('fast', 'AccountService/TestPush');
       await fast.texts(1);
-      assert.equal(tries(), 32);
+      assert.equal(requestCount(), 32);
     });
 
     test('a reminder is pushed when due, even to a busy user', async () => {
-      const [channel, room] = [await subscribe('saver'), await cluster.room('notes', ['saver'])];
+      const [channel, room] = [await subscribe('saver'), await cluster.createRoom('notes', ['saver'])];
       await cluster.call('saver', 'PersonService/SetAbsence', { absence: { availability: 'AVAILABILITY_BUSY' } });
-      const [seq, remindAt] = [await cluster.say('saver', room, 'tea'), new Date(new Date().setMilliseconds(4000))];
+      const [seq, remindAt] = [await cluster.send('saver', room, 'tea'), new Date(new Date().setMilliseconds(4000))];
       await cluster.call('saver', 'MessageService/SaveMessage', { room, seq, remindAt });
       assert.deepEqual(await channel.texts(1), ['reminder']);
       assert.ok(new Date() >= remindAt);
@@ -193,9 +194,9 @@ describe('the push worker', () => {
 
     test('a read confirmation reminder is not pushed to a busy user', async () => {
       const [asked, resting] = [await subscribe('asked'), await subscribe('resting')];
-      const room = await cluster.room('rules', ['alice', 'asked', 'resting']);
+      const room = await cluster.createRoom('rules', ['alice', 'asked', 'resting']);
       await cluster.call('resting', 'PersonService/SetAbsence', { absence: { availability: 'AVAILABILITY_BUSY' } });
-      const [seq, due] = [await cluster.say('alice', room, 'new rules'), new Date(Date.now() + 86_400_000)];
+      const [seq, due] = [await cluster.send('alice', room, 'new rules'), new Date(Date.now() + 86_400_000)];
       await cluster.call('alice', 'MessageService/AskAcknowledgement', { room, seq, due });
       await cluster.call('alice', 'MessageService/RemindUnacknowledged', { room, seq });
       await asked.texts(1);
@@ -218,13 +219,13 @@ describe('the push worker', () => {
     const channel = await subscribe('patient');
     worker.kill();
     await once(worker, 'exit');
-    await cluster.say('alice', await talk('patient'), 'hello');
+    await cluster.send('alice', await openDm('patient'), 'hello');
     startWorker();
     assert.deepEqual(await channel.texts(1), ['messages']);
   });
 
   test('all pushes were valid, of equal length, and used the proxy’s credentials', () => {
-    assert.deepEqual([...service.faults, ...slow.faults], []);
+    assert.deepEqual([...service.errors, ...slow.errors], []);
     assert.equal(
       new Set([...service.channels.values()].flatMap(({ bodies }) => bodies.map(({ length }) => length))).size,
       1,

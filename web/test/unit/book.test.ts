@@ -50,40 +50,40 @@ answer = "hold"
 `;
 
 test('the policy table evaluates rules as the server does', () => {
-  const book = parsePolicy(TEXT);
-  assert.deepEqual(book.segments[1], {
+  const policy = parsePolicy(TEXT);
+  assert.deepEqual(policy.segments[1], {
     name: 'research',
     groups: ['Equity "research"'],
     people: ['ann@example.com'],
   });
-  assert.deepEqual(book.holdRules, ['Deals']);
+  assert.deepEqual(policy.holdRules, ['Deals']);
   const zonesOf = ({ name }: { name: string }): Zone[] => (name === 'customers' ? ['outside'] : ['inside', 'dmz']);
-  const kinds = audiencesOf({ ...book, segments: book.segments }, zonesOf);
+  const audiences = audiencesOf({ ...policy, segments: policy.segments }, zonesOf);
   assert.deepEqual(
-    kinds.map(({ name }) => name),
+    audiences.map(({ name }) => name),
     ['inside', 'outside', 'compliance', 'research', 'trading'],
   );
-  const said = (one: string, other: string): string => {
-    const [a, b] = [one, other].map(name => kinds.find(kind => kind.name === name));
+  const outcome = (first: string, second: string): string => {
+    const [a, b] = [first, second].map(name => audiences.find(audience => audience.name === name));
     assert.ok(a && b);
-    return evaluateAll(book, a, b)
+    return evaluateAll(policy, a, b)
       .map(({ meeting, rule }) => [meeting, rule?.name].filter(Boolean).join(': '))
       .join(', ');
   };
-  assert.equal(said('research', 'trading'), 'never: Research and trading');
-  assert.equal(said('trading', 'research'), 'never: Research and trading');
-  assert.equal(said('trading', 'inside'), 'ask: Traders');
-  assert.equal(said('trading', 'compliance'), 'free: Traders among themselves');
-  assert.equal(said('research', 'inside'), 'free');
-  assert.equal(said('research', 'outside'), 'ask');
+  assert.equal(outcome('research', 'trading'), 'never: Research and trading');
+  assert.equal(outcome('trading', 'research'), 'never: Research and trading');
+  assert.equal(outcome('trading', 'inside'), 'ask: Traders');
+  assert.equal(outcome('trading', 'compliance'), 'free: Traders among themselves');
+  assert.equal(outcome('research', 'inside'), 'free');
+  assert.equal(outcome('research', 'outside'), 'ask');
 });
 
 test('a segment that spans zones lists every possible outcome', () => {
-  const book = parsePolicy('[[open]]\nname = "Sales"\nbetween = ["dmz"]\nand = ["outside"]');
+  const policy = parsePolicy('[[open]]\nname = "Sales"\nbetween = ["dmz"]\nand = ["outside"]');
   const sales = { name: 'sales', zones: ['inside', 'dmz'] as const };
-  const found = evaluateAll(book, sales, { name: 'outside', zones: ['outside'] });
+  const outcomes = evaluateAll(policy, sales, { name: 'outside', zones: ['outside'] });
   assert.deepEqual(
-    found.map(({ meeting }) => meeting),
+    outcomes.map(({ meeting }) => meeting),
     ['ask', 'free'],
   );
 });

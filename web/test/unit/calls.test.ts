@@ -7,19 +7,19 @@ import { Refused } from '../../src/session/fault.ts';
 
 test('refuseAll cancels a user’s queued, in-flight and retrying calls', async t => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
-  const said: (string | undefined)[] = [];
+  const sentMethods: (string | undefined)[] = [];
   const calls = new Calls(
-    ({ call }) => said.push(call?.method) > 0,
+    ({ call }) => sentMethods.push(call?.method) > 0,
     () => undefined,
   );
   calls.begin();
-  const asked = ['A/Refused', 'A/UnderWay'].map(method => calls.call(method, {}));
+  const requests = ['A/Refused', 'A/UnderWay'].map(method => calls.call(method, {}));
   calls.onReply({ id: '1', status: { code: 14, message: 'no leader' } });
   calls.pause();
-  asked.push(calls.call('A/Waiting', {}));
+  requests.push(calls.call('A/Waiting', {}));
   calls.refuseAll({ code: 16, reason: 'TOKEN_MISSING', message: '' });
-  for (const call of asked) await assert.rejects(call, Refused);
+  for (const call of requests) await assert.rejects(call, Refused);
   calls.begin();
   t.mock.timers.tick(5000);
-  assert.deepEqual(said, ['hansard.v1.A/Refused', 'hansard.v1.A/UnderWay']);
+  assert.deepEqual(sentMethods, ['hansard.v1.A/Refused', 'hansard.v1.A/UnderWay']);
 });

@@ -8,7 +8,7 @@ test('the confirmation id matches that of the Rust SDK', () => {
 });
 
 test('the last contact with a site is that of its most recently reached node', () => {
-  const nodes = ['a', 'a', 'b'].map((site, at) => ({ site, lastHeard: new Date(1000 * (at + 1)).toISOString() }));
+  const nodes = ['a', 'a', 'b'].map((site, index) => ({ site, lastHeard: new Date(1000 * (index + 1)).toISOString() }));
   assert.equal(lastContact([...nodes, { site: 'a' }], 'a'), 2000);
   assert.equal(lastContact(nodes, 'c'), 0);
 });

@@ -15,34 +15,34 @@ const people: MentionTarget[] = [
   { id: 'b', name: 'Ann Miller' },
   { id: 'c', name: 'Çağla' },
 ];
-const found = (text: string) =>
+const mentionsIn = (text: string) =>
   findMentions(text, people).map(({ from, to, named }) => [text.slice(from, to), named.id]);
 
 test('a mention matches the longest name that ends at a word boundary', () => {
-  assert.deepEqual(found('@Ann Miller, @ann and (@Çağla)!'), [
+  assert.deepEqual(mentionsIn('@Ann Miller, @ann and (@Çağla)!'), [
     ['@Ann Miller', 'b'],
     ['@ann', 'a'],
     ['@Çağla', 'c'],
   ]);
-  assert.deepEqual(found('ann@ann.example @Annabel @unknown @'), []);
+  assert.deepEqual(mentionsIn('ann@ann.example @Annabel @unknown @'), []);
 });
 
 test('mentions are found after letters that lengthen in lower case, and in CJK text', () => {
-  assert.deepEqual(found('İyi günler @Ann Miller'), [['@Ann Miller', 'b']]);
-  assert.deepEqual(found('会议@Ann Miller明天'), [['@Ann Miller', 'b']]);
-  assert.deepEqual(found('@Ann에게'), [['@Ann', 'a']]);
+  assert.deepEqual(mentionsIn('İyi günler @Ann Miller'), [['@Ann Miller', 'b']]);
+  assert.deepEqual(mentionsIn('会议@Ann Miller明天'), [['@Ann Miller', 'b']]);
+  assert.deepEqual(mentionsIn('@Ann에게'), [['@Ann', 'a']]);
 });
 
 test('the selected namesake stays mentioned when the text is edited', () => {
-  const twins = [
+  const namesakes = [
     { id: '1', name: 'Ann Smith' },
     { id: '2', name: 'Ann Smith' },
     { id: '3', name: 'Bob' },
   ];
   const text = 'ask @Ann Smith and @Bob';
   const chosen = [{ id: '2', from: 4, to: 14 }];
-  assert.deepEqual([...mentionedIds(text, twins, chosen)], ['2', '3']);
-  assert.deepEqual([...mentionedIds(text, twins, [])], ['1', '2', '3'], 'a typed name matches both namesakes');
+  assert.deepEqual([...mentionedIds(text, namesakes, chosen)], ['2', '3']);
+  assert.deepEqual([...mentionedIds(text, namesakes, [])], ['1', '2', '3'], 'a typed name matches both namesakes');
   const longer = `please ${text}`;
   const moved = movePicked(chosen, text, longer);
   assert.deepEqual(moved, [{ id: '2', from: 11, to: 21 }]);

@@ -7,12 +7,12 @@ import { merge, type Room, type Update } from '../../src/shared/messages.ts';
 const room = (id: string, unread = 0) => ({ id, unread }) as Room;
 
 test('merged updates keep the latest value of each field', () => {
-  const news: Update = {};
-  merge(news, { rooms: [room('a'), room('b')] });
-  merge(news, { rooms: [room('a', 1)], typing: [{ room: 'a', person: 'p' }] });
-  merge(news, { gone: ['b'], link: 'offline' });
-  merge(news, { link: 'up' });
-  assert.deepEqual(news, {
+  const update: Update = {};
+  merge(update, { rooms: [room('a'), room('b')] });
+  merge(update, { rooms: [room('a', 1)], typing: [{ room: 'a', person: 'p' }] });
+  merge(update, { gone: ['b'], link: 'offline' });
+  merge(update, { link: 'up' });
+  assert.deepEqual(update, {
     rooms: [room('a', 1)],
     gone: ['b'],
     typing: [{ room: 'a', person: 'p' }],
@@ -21,19 +21,19 @@ test('merged updates keep the latest value of each field', () => {
 });
 
 test('a room that reappears in a merged update is no longer gone', () => {
-  const news: Update = {};
-  merge(news, { gone: ['a'] });
-  merge(news, { rooms: [room('a')] });
-  assert.deepEqual(news, { gone: [], rooms: [room('a')] });
+  const update: Update = {};
+  merge(update, { gone: ['a'] });
+  merge(update, { rooms: [room('a')] });
+  assert.deepEqual(update, { gone: [], rooms: [room('a')] });
 });
 
 test('quiet hours can span midnight', () => {
-  const at = (time: string): Date => new Date(`2026-03-02T${time}:00`);
-  assert.ok(isQuiet('19:00', '08:00', at('23:30')));
-  assert.ok(isQuiet('19:00', '08:00', at('07:59')));
-  assert.ok(!isQuiet('19:00', '08:00', at('08:00')));
-  assert.ok(isQuiet('12:00', '13:00', at('12:30')));
-  assert.ok(!isQuiet('', '08:00', at('07:00')));
+  const timeAt = (time: string): Date => new Date(`2026-03-02T${time}:00`);
+  assert.ok(isQuiet('19:00', '08:00', timeAt('23:30')));
+  assert.ok(isQuiet('19:00', '08:00', timeAt('07:59')));
+  assert.ok(!isQuiet('19:00', '08:00', timeAt('08:00')));
+  assert.ok(isQuiet('12:00', '13:00', timeAt('12:30')));
+  assert.ok(!isQuiet('', '08:00', timeAt('07:00')));
 });
 
 test('a name matches a prefix of any of its words', () => {

@@ -25,10 +25,10 @@ test('the storage forecast matches the figures of the CLI’s test', () => {
 });
 
 test('a scanner counts as stalled after minutes, and a backup after an hour', () => {
-  const stands = (name: string, seconds: number) => statesOf([{ name, stillSeconds: String(seconds) }], 0)[0];
-  assert.equal(stands('scan', 5)?.stalledSince, undefined);
-  assert.equal(stands('scan', 300)?.stalledSince, -300_000);
-  assert.equal(stands('backup-offsite', 300)?.stalledSince, undefined);
-  const stopped = stands('backup-offsite', 4000);
+  const stateAfter = (name: string, seconds: number) => statesOf([{ name, stillSeconds: String(seconds) }], 0)[0];
+  assert.equal(stateAfter('scan', 5)?.stalledSince, undefined);
+  assert.equal(stateAfter('scan', 300)?.stalledSince, -300_000);
+  assert.equal(stateAfter('backup-offsite', 300)?.stalledSince, undefined);
+  const stopped = stateAfter('backup-offsite', 4000);
   assert.deepEqual([stopped?.kind, stopped?.stalledSince], ['backup', -4_000_000]);
 });

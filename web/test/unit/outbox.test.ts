@@ -9,13 +9,14 @@ import type { Unsent } from '../../src/shared/messages.ts';
  * Sends a message to a mock router that refuses one method. Returns the router's requests and the entries that remain
  * in the outbox.
  */
-async function send(body: Unsent['body'], refuses = ''): Promise<{ requests: object[]; remaining: object[] }> {
+async function send(body: Unsent['body'], refusedMethod = ''): Promise<{ requests: object[]; remaining: object[] }> {
   const requests: object[] = [];
   const calls = new Calls(
     ({ call: { id = '', method = '', body } = {} }) => {
       const { '@type': _type, requestId: _id, room: _room, ...fields } = body as Record<string, unknown>;
       const name = method.replace(/.*\//, '');
-      const outcome = name === refuses ? { status: { code: 9 } } : { body: { '@type': '', commit: { seq: '7' } } };
+      const outcome =
+        name === refusedMethod ? { status: { code: 9 } } : { body: { '@type': '', commit: { seq: '7' } } };
       queueMicrotask(() => calls.onReply({ id, ...outcome }));
       return requests.push({ [name]: fields }) > 0;
     },
@@ -34,13 +35,13 @@ async function send(body: Unsent['body'], refuses = ''): Promise<{ requests: obj
 }
 
 test('a refused confirmation request does not resend its message', async () => {
-  const [message, ask] = [
+  const [message, confirmation] = [
     { text: 'a', acknowledgeBy: 'Friday' },
     { seq: '7', due: 'Friday' },
   ];
-  const requests = [{ SendMessage: { text: 'a' } }, { AskAcknowledgement: ask }];
+  const requests = [{ SendMessage: { text: 'a' } }, { AskAcknowledgement: confirmation }];
   assert.deepEqual(await send(message), { requests, remaining: [] });
-  assert.deepEqual(await send(message, 'AskAcknowledgement'), { requests, remaining: [ask] });
+  assert.deepEqual(await send(message, 'AskAcknowledgement'), { requests, remaining: [confirmation] });
 });
 
 test('a scheduled message’s replacement is sent only if the cancellation succeeds', async () => {

@@ -17,7 +17,7 @@ test('pasting keeps links and bold text', () => {
     ],
     ['Site\tSum\nDenver\t800', '<td><b>Site</b><td>Sum<tr><td>Denver<td>800', '**Site**\tSum\nDenver\t800'],
   ];
-  for (const [text, html, wanted] of cases) assert.equal(withMarks(text, html), wanted);
+  for (const [text, html, expected] of cases) assert.equal(withMarks(text, html), expected);
 });
 
 test('text is pasted unchanged if markup would alter its meaning', () => {

@@ -21,7 +21,7 @@ function setUp({ mock }: TestContext) {
   const checks: number[] = [];
   const cluster = { state: 'LOST', intercept: (_body: Request): unknown => undefined };
   let now = 0;
-  const answer = (method: string, body: Request): unknown => {
+  const respond = (method: string, body: Request): unknown => {
     if (body.room === 'unreachable') return new Promise(() => undefined);
     if (method.endsWith('CheckCommits')) {
       checks.push(now);
@@ -31,7 +31,7 @@ function setUp({ mock }: TestContext) {
     return cluster.intercept(body) ?? { commit: { seq: String(99 + sent.push(body)) } };
   };
   const provisional = new Provisional(
-    { call: async (method, body) => answer(method, body as Request) as never },
+    { call: async (method, body) => respond(method, body as Request) as never },
     {
       save: async entry => void store.set(entry.id, structuredClone(entry)),
       drop: async id => void store.delete(id),
@@ -39,9 +39,9 @@ function setUp({ mock }: TestContext) {
       failed: entry => failed.push(entry),
     },
   );
-  const keep = (seq: number, body: Unsent['body'], name = 'SendMessage', more: Partial<Unsent> = {}): void => {
+  const keep = (seq: number, body: Unsent['body'], name = 'SendMessage', overrides: Partial<Unsent> = {}): void => {
     const entry = { id: `id${seq}`, person: 'ann', room: 'r', method: `MessageService/${name}`, body, written: 0 };
-    void provisional.acknowledged({ ...entry, ...more }, { seq: String(seq), provisional: true });
+    void provisional.acknowledged({ ...entry, ...overrides }, { seq: String(seq), provisional: true });
   };
   const advance = async (ms = 500): Promise<void> => {
     for (const end = now + ms; now < end; ) {

@@ -7,13 +7,13 @@ import { Rooms } from '../../src/session/rooms.ts';
 import type { Room } from '../../src/shared/messages.ts';
 
 /** Sets up a client with one room, whose newest seq is `server.head`. Callbacks are recorded in `events`. */
-function world() {
+function setUp() {
   const server = { room: 'r', name: 'plans', head: 3, messages: 0, postingRestricted: false };
   const events: unknown[][] = [];
-  const note =
-    (what: string) =>
-    (...said: unknown[]): void => {
-      events.push([what, ...said]);
+  const record =
+    (kind: string) =>
+    (...args: unknown[]): void => {
+      events.push([kind, ...args]);
     };
   const calls: Calls = new Calls(
     ({ call }) => {
@@ -35,18 +35,18 @@ function world() {
     () => false,
     {
       changed: ({ name }: Room) => events.push(['changed', name]),
-      gone: note('gone'),
+      gone: record('gone'),
       received: () => undefined,
-      reset: note('reset'),
+      reset: record('reset'),
       settled: () => undefined,
-      erased: note('erased'),
+      erased: record('erased'),
     },
   );
   return { server, rooms, events };
 }
 
 test('erasures are reported to browser storage, including possible ones while offline', async () => {
-  const { server, rooms, events } = world();
+  const { server, rooms, events } = setUp();
   await rooms.refresh();
   server.head = 4;
   rooms.onFrame({ event: { room: 'r', seq: '4', kind: 'erased', goneSeqs: ['2'] } });
@@ -84,7 +84,7 @@ test('erasures are reported to browser storage, including possible ones while of
 
 test('a message sent right after an invitation counts as unread', async ({ mock }) => {
   mock.timers.enable({ apis: ['setTimeout'] });
-  const { server, rooms } = world();
+  const { server, rooms } = setUp();
   server.messages = 1;
   rooms.onFrame({ readMark: { room: 'r', seq: '1' } });
   await new Promise(setImmediate);
@@ -94,7 +94,7 @@ test('a message sent right after an invitation counts as unread', async ({ mock 
 });
 
 test('a room’s new name is reported as a change', async () => {
-  const { server, rooms, events } = world();
+  const { server, rooms, events } = setUp();
   await rooms.refresh();
   server.name = 'goals';
   await rooms.refresh();
@@ -105,7 +105,7 @@ test('a room’s new name is reported as a change', async () => {
 });
 
 test('posting restrictions and call joins do not count as unread', async () => {
-  const { server, rooms } = world();
+  const { server, rooms } = setUp();
   await rooms.refresh();
   for (const kind of ['posting_restricted', 'posting_opened', 'call_joined']) {
     server.postingRestricted = kind === 'posting_restricted';
@@ -116,7 +116,7 @@ test('posting restrictions and call joins do not count as unread', async () => {
 });
 
 test('an unread count from before the latest read mark is ignored', async () => {
-  const { server, rooms } = world();
+  const { server, rooms } = setUp();
   server.messages = 2;
   await rooms.refresh();
   assert.equal(rooms.get('r')?.unread, 2);
@@ -126,7 +126,7 @@ test('an unread count from before the latest read mark is ignored', async () => 
 });
 
 test('messages read during a recount stay read', async t => {
-  const { server, rooms } = world();
+  const { server, rooms } = setUp();
   server.messages = 2;
   await rooms.refresh();
   t.mock.timers.enable({ apis: ['setTimeout'] });
@@ -149,10 +149,10 @@ test('an unreachable room stays listed, and is followed again when it returns', 
     },
     () => undefined,
   );
-  const nothing = (): void => undefined;
-  calls.onStale = nothing;
+  const noop = (): void => undefined;
+  calls.onStale = noop;
   calls.begin();
-  const on = { changed: nothing, gone: nothing, received: nothing, reset: nothing, settled: nothing, erased: nothing };
+  const on = { changed: noop, gone: noop, received: noop, reset: noop, settled: noop, erased: noop };
   const rooms = new Rooms(
     calls,
     ({ follow }) => follows.push(follow) > 0,

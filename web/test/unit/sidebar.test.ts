@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { arrange, type Layout, moveRooms, RECENT_DMS, unreadCount, type View } from '../../src/model/sidebar.ts';
 import type { Room } from '../../src/shared/messages.ts';
 
-const room = (id: string, more: Partial<Room> = {}): Room =>
-  ({ id, head: 1, read: 1, unread: 0, mentions: 0, active: 0, ...more }) as Room;
-const PLAIN: Layout = { favourites: [], sections: [], folded: [], unreadFirst: false };
+const room = (id: string, overrides: Partial<Room> = {}): Room =>
+  ({ id, head: 1, read: 1, unread: 0, mentions: 0, active: 0, ...overrides }) as Room;
+const DEFAULT_LAYOUT: Layout = { favourites: [], sections: [], folded: [], unreadFirst: false };
 const listed = (rooms: Room[], layout: Partial<Layout>, view: View = {}): string =>
-  arrange(rooms, { ...PLAIN, ...layout }, view)
+  arrange(rooms, { ...DEFAULT_LAYOUT, ...layout }, view)
     .map(({ id, rooms }) => `${id}(${rooms.map(({ id }) => id)})`)
     .join(' ');
 
@@ -22,7 +22,7 @@ test('each room is in one section, and an archived room is listed only while ope
   const layout = { favourites: ['a'], sections: [{ id: 'own', name: 'Own', rooms: ['a', 'b'] }] };
   assert.equal(listed(rooms, layout), 'favourites(a) direct(c,d) own(b) rooms()');
   assert.equal(
-    listed(rooms, moveRooms({ ...PLAIN, ...layout }, ['a'], 'rooms'), { openRoom: 'e' }),
+    listed(rooms, moveRooms({ ...DEFAULT_LAYOUT, ...layout }, ['a'], 'rooms'), { openRoom: 'e' }),
     'direct(c,d) own(b) rooms(a,e)',
   );
 });
@@ -44,24 +44,24 @@ test('DMs and mentions lead the unread section, which excludes muted rooms', () 
 });
 
 test('a long DM list shows only recent and unread DMs', () => {
-  const talks = Array.from({ length: RECENT_DMS + 3 }, (_, at) =>
-    room(`${at}`, { peer: 'p', active: at, unread: at ? 0 : 1 }),
+  const dms = Array.from({ length: RECENT_DMS + 3 }, (_, index) =>
+    room(`${index}`, { peer: 'p', active: index, unread: index ? 0 : 1 }),
   );
-  assert.equal(listed(talks, {}), 'direct(0,3,4,5,6,7,8,9,10) rooms()');
+  assert.equal(listed(dms, {}), 'direct(0,3,4,5,6,7,8,9,10) rooms()');
   assert.deepEqual(
-    [false, true].map(allTalks => arrange(talks, PLAIN, { allDms: allTalks })[0]?.hidden),
+    [false, true].map(allDms => arrange(dms, DEFAULT_LAYOUT, { allDms })[0]?.hidden),
     [2, 0],
   );
 });
 
 test('thread replies count as unread only if they concern the user', () => {
-  const count = (more: Partial<Room>): number => unreadCount(room('a', { unread: 3, inThreads: 3, ...more }));
+  const count = (overrides: Partial<Room>): number => unreadCount(room('a', { unread: 3, inThreads: 3, ...overrides }));
   assert.deepEqual([{}, { replies: [4] }, { mentions: 1 }, { unread: 5 }, { peers: [] }].map(count), [0, 1, 1, 2, 3]);
 });
 
 test('500 rooms in sections fit into an account’s settings', () => {
-  const ids = Array.from({ length: 500 }, (_, at) => `${at}`.padStart(32, '0'));
-  const { sections } = moveRooms({ ...PLAIN, sections: [{ id: 'own', name: 'Own', rooms: [] }] }, ids, 'own');
+  const ids = Array.from({ length: 500 }, (_, index) => `${index}`.padStart(32, '0'));
+  const { sections } = moveRooms({ ...DEFAULT_LAYOUT, sections: [{ id: 'own', name: 'Own', rooms: [] }] }, ids, 'own');
   assert.equal(new Set(sections[0]?.rooms).size, 500);
   assert.ok(JSON.stringify(sections).length < 7000);
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { tableOf } from '../../src/model/spreadsheet.ts';
 import { blocksOf } from '../../src/model/text.ts';
 
-function shown(text: string, html: string): string[][] {
+function pastedCells(text: string, html: string): string[][] {
   const [table, ...others] = blocksOf(tableOf(text, html) ?? '');
   assert.ok(table?.kind === 'table' && !others.length);
   return [table.head ?? [], ...table.rows].map(row =>
@@ -28,7 +28,7 @@ test('cells pasted from Excel, Google Sheets and LibreOffice are preserved', () 
     return `<table>${cells.map(row => `<tr>${row.map(cell => `${open}${inside(cell) || empty}</td>`).join('')}</tr>`).join('')}</table>`;
   };
   const quoted = '"two\n""lines"""';
-  const forms: Record<string, [string, string]> = {
+  const formats: Record<string, [string, string]> = {
     'Excel, with different line endings for rows and within cells': [
       `${text(quoted, '\r\n')}\r\n`,
       `<style>br{}</style>${html('\r\n <td class=xl65>', '<br>\r\n  ')}`,
@@ -40,7 +40,7 @@ test('cells pasted from Excel, Google Sheets and LibreOffice are preserved', () 
     'LibreOffice, without quotes': [`${text('two\n"lines"', '\n')}\n`, html('\n\t\t<td align="left">', '<br>', '<br>')],
     'plain text only': [text(quoted, '\n'), ''],
   };
-  for (const [name, form] of Object.entries(forms)) assert.deepEqual(shown(...form), cells, name);
+  for (const [name, format] of Object.entries(formats)) assert.deepEqual(pastedCells(...format), cells, name);
 });
 
 test('numbers are right-aligned, and cells keep their links', () => {

@@ -11,7 +11,7 @@ test('no CSS class is used both as a component and as a modifier', () => {
     .map(name => readFileSync(`src/${name}`, 'utf8'))
     .join('\n');
   const names = (pattern: RegExp): string[] => [...css.matchAll(pattern)].map(([, name = '']) => name);
-  const things = names(/^ *\.([\w-]+)(?: \{|,)$/gm).filter(name => !UTILITIES.includes(name));
-  const clashes = names(/(?<=\.[a-z][\w-]*)\.([a-z][\w-]*)/g).filter(name => things.includes(name));
+  const components = names(/^ *\.([\w-]+)(?: \{|,)$/gm).filter(name => !UTILITIES.includes(name));
+  const clashes = names(/(?<=\.[a-z][\w-]*)\.([a-z][\w-]*)/g).filter(name => components.includes(name));
   assert.deepEqual(clashes, []);
 });

@@ -6,25 +6,25 @@ import { type Inline, inlinesOf, safeLink } from '../../src/model/inline.ts';
 import { type Block, blocksOf, endsInCode, isEmojiOnly, plainText } from '../../src/model/text.ts';
 
 /** Renders a text as readers see it, with formatting as tags such as `<em>`. */
-const shown = (text: string): string => {
-  const words = (inlines: Inline[]): string =>
+const render = (text: string): string => {
+  const renderInlines = (inlines: Inline[]): string =>
     inlines
       .map(inline => {
         if (inline.kind === 'text') return inline.text;
-        return `<${inline.kind}>${'inside' in inline ? words(inline.inside) : inline.text}</>`;
+        return `<${inline.kind}>${'inside' in inline ? renderInlines(inline.inside) : inline.text}</>`;
       })
       .join('');
   const walk = (blocks: Block[]): string =>
     blocks
       .map(block => {
-        if (block.kind === 'paragraph') return words(block.inside);
-        if (block.kind === 'heading') return `<h>${words(block.inside)}</>`;
+        if (block.kind === 'paragraph') return renderInlines(block.inside);
+        if (block.kind === 'heading') return `<h>${renderInlines(block.inside)}</>`;
         if (block.kind === 'code') return `<pre>${block.text}</>`;
         if (block.kind === 'quote') return `<quote>${walk(block.blocks)}</>`;
         if (block.kind === 'line') return '<hr>';
         if (block.kind === 'list') return block.items.map(item => `<li>${walk(item.blocks)}</>`).join('');
         return [...(block.head ? [block.head] : []), ...block.rows]
-          .map(row => `<tr>${row.map(({ inside }) => words(inside)).join('|')}</>`)
+          .map(row => `<tr>${row.map(({ inside }) => renderInlines(inside)).join('|')}</>`)
           .join('');
       })
       .join('');
@@ -70,12 +70,12 @@ test('text that only resembles markup is shown as typed', () => {
     '<b>bold</b> &amp; &lt;',
     '"*.rs" and *.toml',
   ]) {
-    assert.equal(shown(text), text);
+    assert.equal(render(text), text);
   }
 });
 
 test('intended markup is rendered', () => {
-  const wanted: Record<string, string> = {
+  const cases: Record<string, string> = {
     '**bold** and *so* or _so_, ~~not~~ `code *x*`':
       '<strong>bold</> and <em>so</> or <em>so</>, <del>not</> <code>code *x*</>',
     '***both***': '<strong><em>both</></>',
@@ -94,7 +94,7 @@ test('intended markup is rendered', () => {
     'Denver\t\t800\nBoston\t500\t': '<tr>Denver||800</><tr>Boston|500|</>',
     'above\n\n---\n\nbelow': 'above<hr>below',
   };
-  for (const [text, html] of Object.entries(wanted)) assert.equal(shown(text), html);
+  for (const [text, html] of Object.entries(cases)) assert.equal(render(text), html);
 });
 
 test('links are detected with exact boundaries, and unsafe schemes are rejected', () => {
@@ -103,7 +103,7 @@ test('links are detected with exact boundaries, and unsafe schemes are rejected'
       inlines.flatMap(inline => (inline.kind === 'link' ? inline.href : 'inside' in inline ? walk(inline.inside) : []));
     return walk(inlinesOf(text));
   };
-  const wanted: Record<string, string[]> = {
+  const cases: Record<string, string[]> = {
     '见 https://example.com/a，谢谢。': ['https://example.com/a'],
     '请看https://example.com/a谢谢': ['https://example.com/a'],
     "ask sean.o'brien@example.com": ["mailto:sean.o'brien@example.com"],
@@ -119,7 +119,7 @@ test('links are detected with exact boundaries, and unsafe schemes are rejected'
     '![](https://example.com/) [x](/rooms)': ['https://example.com/'],
     'xhttps://example.com https:// www.': [],
   };
-  for (const [text, hrefs] of Object.entries(wanted)) assert.deepEqual(links(text), hrefs, text);
+  for (const [text, hrefs] of Object.entries(cases)) assert.deepEqual(links(text), hrefs, text);
   for (const bad of ['javascript:alert(1)', 'data:text/html,x', 'JaVaScRiPt:x', '/rooms', '']) {
     assert.equal(safeLink(bad), undefined, bad);
   }

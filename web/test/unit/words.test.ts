@@ -9,19 +9,19 @@ const FOLDERS = readdirSync('src', { recursive: true, encoding: 'utf8' })
   .map(path => `src/${path}`)
   .filter(path => path.endsWith('/words'));
 /** Keys without an English translation, because the server's own messages are in English. */
-const IN_ENGLISH = /^refused-/;
+const SERVER_MESSAGE = /^refused-/;
 const filesIn = (folder: string) =>
   readdirSync(folder).map(name => [name, readFileSync(`${folder}/${name}`, 'utf8')] as const);
 const keysOf = (text: string): Set<string> =>
-  new Set([...text.matchAll(/^([a-z][\w-]*) =/gm)].map(([, key = '']) => key).filter(key => !IN_ENGLISH.test(key)));
+  new Set([...text.matchAll(/^([a-z][\w-]*) =/gm)].map(([, key = '']) => key).filter(key => !SERVER_MESSAGE.test(key)));
 const english = keysOf(FOLDERS.map(folder => readFileSync(`${folder}/en.ftl`, 'utf8')).join('\n'));
 
 test('every language has the same keys and variables as English', () => {
   for (const folder of FOLDERS) {
     const files = filesIn(folder);
-    const wanted = [...keysOf(readFileSync(`${folder}/en.ftl`, 'utf8'))].sort();
+    const expected = [...keysOf(readFileSync(`${folder}/en.ftl`, 'utf8'))].sort();
     for (const [name, text] of files) {
-      assert.deepEqual([...keysOf(text)].sort(), wanted, `${folder}/${name}`);
+      assert.deepEqual([...keysOf(text)].sort(), expected, `${folder}/${name}`);
       const broken = [...text.matchAll(/\{ \$(\w+)/g)].filter(([, word]) => !files[0]?.[1].includes(`$${word}`));
       assert.deepEqual(broken, [], `${folder}/${name}`);
     }
@@ -51,12 +51,12 @@ test('every translation file parses', () => {
 test('every audit event kind and gap reason has a translation', () => {
   const proto = readFileSync('../proto/proto/hansard/v1/event.proto', 'utf8');
   const gaps = [...proto.matchAll(/^ {2}(GAP_REASON_\w+) = [3-9]/gm)].map(([, reason = '']) => reason);
-  const deeds =
+  const auditEvents =
     'auditor_read export case_saved scope_asked scope_ended hold_placed retention_set erased notice_published';
   const others = 'notice_accepted collection_saved collected act_asked act_confirmed act_refused';
   assert.ok(gaps.includes('GAP_REASON_LOST'));
   for (const [name, text] of filesIn('src/page/record/words')) {
-    const missing = [...gaps, ...`${deeds} ${others}`.split(' ')].filter(kind => !text.includes(`[${kind}]`));
+    const missing = [...gaps, ...`${auditEvents} ${others}`.split(' ')].filter(kind => !text.includes(`[${kind}]`));
     assert.deepEqual(missing, [], name);
   }
 });
@@ -66,13 +66,13 @@ test('no translation key is missing or unused', () => {
     .filter(entry => entry.isFile())
     .map(({ parentPath, name }) => readFileSync(`${parentPath}/${name}`, 'utf8'))
     .join('\n');
-  const asked = [...source.matchAll(/\bt\(\s*'([\w-]+)'/g)].map(([, key = '']) => key);
+  const used = [...source.matchAll(/\bt\(\s*'([\w-]+)'/g)].map(([, key = '']) => key);
   assert.deepEqual(
-    asked.filter(key => !english.has(key)),
+    used.filter(key => !english.has(key)),
     [],
   );
-  const leftOver = [...english].filter(key => !source.includes(`'${key}'`) && !/^(event|theme|profile|tab)-/.test(key));
-  assert.deepEqual(leftOver, []);
+  const unused = [...english].filter(key => !source.includes(`'${key}'`) && !/^(event|theme|profile|tab)-/.test(key));
+  assert.deepEqual(unused, []);
 });
 
 /** Returns the sources of a module and its transitive static imports, by path. */
@@ -86,27 +86,27 @@ function loadedWith(path: string, sources = new Map<string, string>()): Map<stri
 }
 
 test('each chunk loads all the translations that it uses', () => {
-  const parts = readdirSync('src/page', { recursive: true, encoding: 'utf8' })
+  const chunks = readdirSync('src/page', { recursive: true, encoding: 'utf8' })
     .map(path => `src/page/${path}`)
     .filter(
       path => /\.tsx?$/.test(path) && /^await (loadTranslations|loadLanguage)\(/m.test(readFileSync(path, 'utf8')),
     );
-  assert.ok(parts.includes('src/page/main.tsx'));
-  for (const part of parts) {
-    const sources = [...loadedWith(part)];
+  assert.ok(chunks.includes('src/page/main.tsx'));
+  for (const chunk of chunks) {
+    const sources = [...loadedWith(chunk)];
     const files = sources.flatMap(([path, source]) =>
       [...source.matchAll(/'(\.[^']*words)\/\*\.ftl'/g)].map(([, folder = '']) =>
         join(dirname(path), folder, 'en.ftl'),
       ),
     );
     const known = keysOf(files.map(file => readFileSync(file, 'utf8')).join('\n'));
-    const asked = sources.flatMap(([, source]) =>
+    const used = sources.flatMap(([, source]) =>
       [...source.matchAll(/\bt\(\s*'([\w-]+)'/g)].map(([, key = '']) => key),
     );
     assert.deepEqual(
-      asked.filter(key => !known.has(key)),
+      used.filter(key => !known.has(key)),
       [],
-      part,
+      chunk,
     );
   }
 });
@@ -114,7 +114,7 @@ test('each chunk loads all the translations that it uses', () => {
 test('no translation key is defined in two chunks', () => {
   const keys = FOLDERS.flatMap(folder => [...keysOf(readFileSync(`${folder}/en.ftl`, 'utf8'))]);
   assert.deepEqual(
-    keys.filter((key, at) => keys.indexOf(key) < at),
+    keys.filter((key, index) => keys.indexOf(key) < index),
     [],
   );
 });

@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import type { Cluster } from '../cluster.ts';
-import { field, hears, type People, PHONE } from '../people.ts';
+import { composer, type People, PHONE, waitForMessage } from '../people.ts';
 
 const PHOTO = 'test/pictures/room-dark.png';
 
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
 const tile = (page: Page, hasText: string): Locator => page.locator('.tiles > li', { hasText });
-const picture = (page: Page): Locator => page.locator('.picture-choice input[type=file]');
+const imageInput = (page: Page): Locator => page.locator('.picture-choice input[type=file]');
 
 export function colleagues(world: () => { cluster: Cluster; people: People }): void {
   test('the directory finds users by office and title, and an operator can remove avatars', async () => {
@@ -17,40 +17,40 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     const profile = { office: 'Tromsø', timeZone: 'Asia/Tokyo' };
     await cluster.call('yara', 'PersonService/SetProfile', { ...profile, name: 'Yara Holm', title: 'Glaciologist' });
     await cluster.call('zeno', 'PersonService/SetProfile', { ...profile, name: 'Åke Zeno', title: 'Cook' });
-    const yara = await people.sit('yara', { path: '/settings' });
-    await picture(yara).setInputFiles('package.json');
+    const yara = await people.openAs('yara', { path: '/settings' });
+    await imageInput(yara).setInputFiles('package.json');
     await yara.getByText("isn't a supported image").waitFor();
-    await picture(yara).setInputFiles(PHOTO);
+    await imageInput(yara).setInputFiles(PHOTO);
     await yara.locator('.sidebar .avatar img').waitFor();
 
-    const operator = await people.sit('alice', { path: '/directory', ...PHONE });
+    const operator = await people.openAs('alice', { path: '/directory', ...PHONE });
     const search = operator.getByRole('searchbox', { name: /^Name/ });
     await search.fill('tromso');
     await operator.locator('.tiles', { hasText: /^ÅZÅke Zeno.*Yara Holm.*Tromsø · .*\d:\d\d/ }).waitFor();
     await search.fill('glac trom');
     await tile(operator, 'Zeno').waitFor({ state: 'detached' });
-    const face = tile(operator, 'Yara').locator('img');
-    const size = await face.evaluate((image: HTMLImageElement) =>
+    const avatar = tile(operator, 'Yara').locator('img');
+    const size = await avatar.evaluate((image: HTMLImageElement) =>
       image.decode().then(() => [image.naturalWidth, image.naturalHeight]),
     );
     assert.deepEqual(size, [192, 192]);
-    await face.tap();
+    await avatar.tap();
     await button(operator, 'Remove avatar').tap();
     await button(operator, 'Remove').tap();
-    await face.waitFor({ state: 'detached' });
+    await avatar.waitFor({ state: 'detached' });
 
     await yara.locator('.sidebar a[href="/directory"]').click();
     await yara.getByRole('searchbox', { name: /^Name/ }).fill('cook');
     await button(yara, 'Message Åke Zeno').click();
-    await field(yara).waitFor();
+    await composer(yara).waitFor();
     for (const page of [yara, operator]) await page.context().close();
   });
 
   test('custom groups and emoji can be created, used and deleted', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('kayaks', ['ulla']);
-    const veit = await people.sit('veit', { path: `/rooms/${room}`, router: 1 });
-    const ulla = await people.sit('ulla', { path: '/directory?tab=groups' });
+    const room = await cluster.createRoom('kayaks', ['ulla']);
+    const veit = await people.openAs('veit', { path: `/rooms/${room}`, router: 1 });
+    const ulla = await people.openAs('ulla', { path: '/directory?tab=groups' });
     const submit = async (name: string): Promise<void> => {
       await ulla.locator('input[name=name]').fill(name);
       await ulla.keyboard.press('Enter');
@@ -68,7 +68,7 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
 
     await ulla.getByRole('link', { name: 'Emoji' }).click();
     await button(ulla, 'Add emoji').click();
-    await picture(ulla).setInputFiles(PHOTO);
+    await imageInput(ulla).setInputFiles(PHOTO);
     await ulla.locator('.picture-choice img').waitFor();
     await submit('kayak_roll');
     await tile(ulla, ':kayak_roll:').locator('img').waitFor();
@@ -80,13 +80,13 @@ export function colleagues(world: () => { cluster: Cluster; people: People }): v
     await button(ulla.getByRole('dialog'), 'Invite').click();
     await ulla.getByRole('dialog').waitFor({ state: 'detached' });
     await button(ulla, '2 members').click();
-    await field(veit).waitFor();
+    await composer(veit).waitFor();
     for (const typed of ['@kayak', ':kayak_']) {
-      await field(ulla).pressSequentially(typed);
+      await composer(ulla).pressSequentially(typed);
       await ulla.getByRole('option', { name: /kayak[-_]/ }).click();
     }
-    await field(ulla).press('Enter');
-    await hears(veit, '@kayak-crew');
+    await composer(ulla).press('Enter');
+    await waitForMessage(veit, '@kayak-crew');
     const message = veit.locator('.message[data-seq]', { hasText: '@kayak-crew' });
     await message.getByAltText(':kayak_roll:').waitFor();
     const { mentions } = await cluster.call<{ mentions?: unknown[] }>('veit', 'MessageService/ListMentions');

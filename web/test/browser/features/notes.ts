@@ -1,33 +1,33 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from '../cluster.ts';
-import { hears, type People, write } from '../people.ts';
-import { button, pick, section } from '../sidebar.ts';
+import { type People, sendMessage, waitForMessage } from '../people.ts';
+import { button, pickUser, section } from '../sidebar.ts';
 
 export function notes(world: () => { cluster: Cluster; people: People }): void {
   test('notes to self open the same searchable conversation from every entry point', async () => {
     const { cluster, people } = world();
-    await cluster.person('nuria');
-    const nuria = await people.sit('nuria');
+    await cluster.personId('nuria');
+    const nuria = await people.openAs('nuria');
     await button(nuria, 'New message').click();
     await nuria.getByText('up to 6').waitFor();
-    await pick(nuria, 'nuria');
+    await pickUser(nuria, 'nuria');
     await nuria.getByText("your notes are stored in your company's audit log").waitFor();
     const room = nuria.url().split('/').at(-1) ?? '';
-    await write(nuria, 'Ask for a mockup');
-    await hears(nuria, 'Ask for a mockup');
+    await sendMessage(nuria, 'Ask for a mockup');
+    await waitForMessage(nuria, 'Ask for a mockup');
     const file = { name: 'sketch.txt', mimeType: 'text/plain', buffer: Buffer.from('a box') };
     await nuria.getByLabel('Attach files').first().setInputFiles(file);
     await nuria.getByText(file.name).waitFor();
-    await write(nuria, 'The mockups');
-    await hears(nuria, 'The mockups');
+    await sendMessage(nuria, 'The mockups');
+    await waitForMessage(nuria, 'The mockups');
 
     await nuria.getByRole('link', { name: 'Directory' }).click();
     await nuria.getByRole('searchbox').fill('nuria');
     await button(nuria, 'Notes to self').click();
-    await hears(nuria, 'The mockups');
+    await waitForMessage(nuria, 'The mockups');
 
-    await cluster.indexed('nuria', room, 'mockups');
+    await cluster.waitIndexed('nuria', room, 'mockups');
     await nuria.getByRole('link', { name: 'Search in this room' }).click();
     const hits = nuria.locator('.hits a');
     await nuria.getByRole('searchbox').fill('mockup');
@@ -43,7 +43,7 @@ export function notes(world: () => { cluster: Cluster; people: People }): void {
     await nuria.keyboard.press('Control+k');
     await nuria.keyboard.type('nuria');
     await nuria.getByRole('option', { name: 'nuria Notes to self' }).click();
-    await hears(nuria, 'The mockups');
+    await waitForMessage(nuria, 'The mockups');
     assert.deepEqual(await section(nuria, 'Direct messages').getByRole('link').allInnerTexts(), ['Notes to self']);
     await nuria.context().close();
   });

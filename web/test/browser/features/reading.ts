@@ -2,24 +2,24 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { faultsOf } from '../access.ts';
+import { accessibilityViolations } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
-import { field, hears, type People, PHONE } from '../people.ts';
+import { composer, type People, PHONE, waitForMessage } from '../people.ts';
 import { button } from '../sidebar.ts';
-import { choose } from '../touch.ts';
+import { tapMenuItem } from '../touch.ts';
 
 export function reading(world: () => { cluster: Cluster; people: People }): void {
   test('followed threads reach the inbox, and replies work in owner-only rooms', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('notices', ['rolf', 'runa']);
-    const threadSeq = String(await cluster.say('rolf', room, 'The lift is out'));
-    const runa = await people.sit('runa', { path: `/rooms/${room}`, ...PHONE });
+    const room = await cluster.createRoom('notices', ['rolf', 'runa']);
+    const threadSeq = String(await cluster.send('rolf', room, 'The lift is out'));
+    const runa = await people.openAs('runa', { path: `/rooms/${room}`, ...PHONE });
     const reply = async (text: string): Promise<void> => {
       await runa.getByRole('textbox', { name: 'Reply' }).fill(text);
       await button(runa, 'Send').tap();
       await runa.locator('.thread [data-seq]', { hasText: text }).waitFor();
     };
-    await choose(runa, runa.locator('.message'), 'Follow thread');
+    await tapMenuItem(runa, runa.locator('.message'), 'Follow thread');
     await runa.getByText('New replies will appear in your inbox').waitFor();
     await cluster.call('rolf', 'MessageService/SendMessage', { room, threadSeq, text: 'Until Friday' });
     await runa.goto('/mentions');
@@ -27,14 +27,14 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
     await button(runa, 'Unfollow').tap();
     await button(runa, 'Follow').waitFor();
 
-    const also = runa.getByLabel('Also send to the room');
-    await also.check();
+    const alsoToRoom = runa.getByLabel('Also send to the room');
+    await alsoToRoom.check();
     await reply('@rolf, I take the stairs');
     await button(runa, 'Unfollow').waitFor();
-    assert.equal(await also.isChecked(), false);
-    assert.deepEqual(await faultsOf(runa), []);
+    assert.equal(await alsoToRoom.isChecked(), false);
+    assert.deepEqual(await accessibilityViolations(runa), []);
     await button(runa, 'Close').tap();
-    await hears(runa, 'I take the stairs');
+    await waitForMessage(runa, 'I take the stairs');
     const [inThread, inRoom] = (await cluster.history('rolf', room)).slice(-2);
     assert.deepEqual([inThread?.threadSeq, inThread?.mentions?.length], [threadSeq, 1]);
     assert.deepEqual([inRoom?.threadSeq, inRoom?.mentions], [undefined, undefined]);
@@ -42,27 +42,30 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
     await cluster.call('rolf', 'RoomService/RestrictPosting', { room });
     await runa.getByText('rolf restricted posting to owners').waitFor();
     await runa.getByText('You can reply in threads and react').waitFor();
-    assert.equal(await field(runa).count(), 0);
+    assert.equal(await composer(runa).count(), 0);
     await button(runa, 'rolf: The lift is out').tap();
     await reply('Still allowed');
-    assert.equal(await also.count(), 0);
+    assert.equal(await alsoToRoom.count(), 0);
     await cluster.call('rolf', 'RoomService/RestrictPosting', { room, stop: true });
-    await also.waitFor();
+    await alsoToRoom.waitFor();
     await runa.context().close();
   });
 
   test('long messages expand in place, and images can be browsed on a phone', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('site diary', ['rolf', 'runa']);
-    const seq = await cluster.say('rolf', room, `\`\`\`\n${'disk is full\n'.repeat(80)}\`\`\``);
-    const runa = await people.sit('runa', { path: `/rooms/${room}`, ...PHONE });
+    const room = await cluster.createRoom('site diary', ['rolf', 'runa']);
+    const seq = await cluster.send('rolf', room, `\`\`\`\n${'disk is full\n'.repeat(80)}\`\`\``);
+    const runa = await people.openAs('runa', { path: `/rooms/${room}`, ...PHONE });
     const log = runa.locator(`.room-main [data-seq="${seq}"]`);
     await button(runa, 'Show all').waitFor();
-    const folded = await log.boundingBox();
+    const collapsed = await log.boundingBox();
     await button(runa, 'Show all').tap();
     await button(runa, 'Jump to latest').waitFor();
-    const whole = await log.boundingBox();
-    assert.ok(folded && whole && whole.height > 3 * folded.height && whole.y > 0, 'the top of the message stays visible');
+    const expanded = await log.boundingBox();
+    assert.ok(
+      collapsed && expanded && expanded.height > 3 * collapsed.height && expanded.y > 0,
+      'the top of the message stays visible',
+    );
     await button(runa, 'Show less').tap();
 
     const buffer = await readFile('test/pictures/rooms-phone.png');
@@ -71,17 +74,17 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
       await button(runa, 'Send').tap();
       await button(runa, `View ${name}`).waitFor();
     }
-    const shown = (name: string) => runa.getByRole('dialog').getByRole('img', { name }).waitFor();
+    const waitForImage = (name: string) => runa.getByRole('dialog').getByRole('img', { name }).waitFor();
     await button(runa, 'View south.png').tap();
     await button(runa, 'Previous image').tap();
-    await shown('north.png');
+    await waitForImage('north.png');
     await runa.keyboard.press('ArrowRight');
-    await shown('south.png');
+    await waitForImage('south.png');
     const devtools = await runa.context().newCDPSession(runa);
     await devtools.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints: [{ x: 100, y: 380 }] });
     await devtools.send('Input.dispatchTouchEvent', { type: 'touchMove', touchPoints: [{ x: 280, y: 380 }] });
     await devtools.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
-    await shown('north.png');
+    await waitForImage('north.png');
     await runa.goBack();
     await runa.getByRole('dialog').waitFor({ state: 'detached' });
 
@@ -91,12 +94,12 @@ export function reading(world: () => { cluster: Cluster; people: People }): void
       .tap({ position: { x: 280, y: 40 } });
     await button(runa, 'Reply in thread').tap();
     await button(runa.locator('.thread'), 'Emoji').tap();
-    for (const cover of ['.emoji-picker', '.thread']) {
-      await runa.locator(cover).waitFor();
+    for (const overlay of ['.emoji-picker', '.thread']) {
+      await runa.locator(overlay).waitFor();
       await runa.goBack();
-      await runa.locator(cover).waitFor({ state: 'detached' });
+      await runa.locator(overlay).waitFor({ state: 'detached' });
     }
-    await field(runa).waitFor();
+    await composer(runa).waitFor();
     await runa.context().close();
   });
 }

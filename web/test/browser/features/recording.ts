@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Cluster } from '../cluster.ts';
-import { field, hears, type People, write } from '../people.ts';
+import { composer, type People, sendMessage, waitForMessage } from '../people.ts';
 import { Recorder } from '../recorder.ts';
 
 const FILE = '../loadtest/src/users/worker/web/recording.txt';
@@ -46,14 +46,14 @@ export function recording(world: () => { cluster: Cluster; people: People }): vo
   test('the client sends the frames of the recording that simulated users replay', async context => {
     const { cluster, people } = world();
     const [user, colleague] = ['yolanda', 'zbigniew'];
-    const room = await cluster.room('yearly figures', [colleague, user], { visibility: 'VISIBILITY_PRIVATE' });
-    const me = await cluster.person(user);
-    await cluster.fill(colleague, room, 'figure', 160);
-    const seq = String(await cluster.say(colleague, room, 'latest figure'));
+    const room = await cluster.createRoom('yearly figures', [colleague, user], { visibility: 'VISIBILITY_PRIVATE' });
+    const me = await cluster.personId(user);
+    await cluster.sendMany(colleague, room, 'figure', 160);
+    const seq = String(await cluster.send(colleague, room, 'latest figure'));
     await cluster.call(user, 'MessageService/MarkRead', { room, seq });
 
     // The drafts page loads nothing of its own, which separates signing in from opening a room.
-    const page = await people.sit(user, { path: '/drafts', serviceWorkers: 'block', prepare: Recorder.prepare });
+    const page = await people.openAs(user, { path: '/drafts', serviceWorkers: 'block', prepare: Recorder.prepare });
     context.after(() => page.context().close());
     const recorder = new Recorder(page);
     const stored = readFileSync(FILE, 'utf8');
@@ -82,16 +82,16 @@ export function recording(world: () => { cluster: Cluster; people: People }): vo
     await record('sign_in');
 
     await page.locator(`.room-link[href="/rooms/${room}"]`).click();
-    await hears(page, 'latest figure');
-    await field(page).focus();
+    await waitForMessage(page, 'latest figure');
+    await composer(page).focus();
     await record('open_room');
 
-    await cluster.say(colleague, room, 'another figure');
-    await hears(page, 'another figure');
+    await cluster.send(colleague, room, 'another figure');
+    await waitForMessage(page, 'another figure');
     await record('read');
 
-    await write(page, 'thank you');
-    await hears(page, 'thank you');
+    await sendMessage(page, 'thank you');
+    await waitForMessage(page, 'thank you');
     await record('send');
 
     // The client would repeat its request if a replica lagged.

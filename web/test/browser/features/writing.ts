@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
-import { faultsOf } from '../access.ts';
+import { accessibilityViolations } from '../access.ts';
 import type { Cluster } from '../cluster.ts';
-import { field, hears, type People, PHONE, untilKept, write } from '../people.ts';
-import { choose } from '../touch.ts';
+import { composer, type People, PHONE, sendMessage, waitForMessage, waitUntilStored } from '../people.ts';
+import { tapMenuItem } from '../touch.ts';
 
 const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name, exact: true });
 const item = (page: Page, name: string): Locator => page.getByRole('menuitem', { name });
 const message = (page: Page, hasText: string): Locator => page.locator('.message[data-seq]', { hasText }).last();
-const options = (page: Page): Locator => button(page, 'Schedule or request confirmation');
+const sendOptions = (page: Page): Locator => button(page, 'Schedule or request confirmation');
 
 async function openMenu(row: Locator): Promise<void> {
   await row.hover();
@@ -19,17 +19,17 @@ async function openMenu(row: Locator): Promise<void> {
 }
 
 export function writing(world: () => { cluster: Cluster; people: People }): void {
-  const said = async (room: string): Promise<string[]> =>
+  const sentTexts = async (room: string): Promise<string[]> =>
     (await world().cluster.history('wim', room)).flatMap(({ text }) => text ?? []);
 
   /**
    * Schedules a message, and archives the room before the message is due. If the machine was too slow, retries with
    * twice the delay.
    */
-  const scheduleAndArchive = async (room: string, words: string): Promise<void> => {
+  const scheduleAndArchive = async (room: string, prefix: string): Promise<void> => {
     const { cluster } = world();
     for (let aheadMs = 1000; ; aheadMs *= 2) {
-      const [text, due] = [`${words} ${aheadMs}`, new Date(Date.now() + aheadMs)];
+      const [text, due] = [`${prefix} ${aheadMs}`, new Date(Date.now() + aheadMs)];
       try {
         await cluster.call('wanda', 'MessageService/ScheduleMessage', { room, text, sendAt: due.toISOString() });
       } catch (error) {
@@ -37,15 +37,15 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
         continue;
       }
       await cluster.call('wanda', 'RoomService/ArchiveRoom', { room });
-      if (!(await said(room)).includes(text)) return;
+      if (!(await sentTexts(room)).includes(text)) return;
       await cluster.call('wanda', 'RoomService/ArchiveRoom', { room, unarchive: true });
     }
   };
 
   test('formatting applied on a phone is previewed as it will be sent', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('buttons', ['wanda', 'wim']);
-    const wanda = await people.sit('wanda', { path: `/rooms/${room}`, ...PHONE });
+    const room = await cluster.createRoom('buttons', ['wanda', 'wim']);
+    const wanda = await people.openAs('wanda', { path: `/rooms/${room}`, ...PHONE });
     await button(wanda, 'Formatting').tap();
     for (const [name, text] of [
       ['Bold', 'We need '],
@@ -61,41 +61,42 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.getByText('Enter a web address').waitFor();
     await wanda.getByLabel('Address').fill('example.com/prices');
     await button(wanda, 'Insert').tap();
-    await field(wanda).evaluate(field => {
+    await composer(wanda).evaluate(field => {
       const clipboardData = new DataTransfer();
       clipboardData.setData('text/plain', 'Site\tSum\r\n"Denver\nannex"\t800\r\nBoston\t\r\n');
       field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }));
     });
     const preview = wanda.getByRole('region', { name: 'Preview' });
-    const parts = (of: Locator): Promise<string[]> => of.locator('.text :is(strong, li, a, td)').allInnerTexts();
-    const wanted = ['We need', '3 chairs', '5 desks', 'Prices', 'Denver\nannex', '800', 'Boston', ''];
+    const parts = (container: Locator): Promise<string[]> =>
+      container.locator('.text :is(strong, li, a, td)').allInnerTexts();
+    const expected = ['We need', '3 chairs', '5 desks', 'Prices', 'Denver\nannex', '800', 'Boston', ''];
     await preview.getByRole('table').waitFor();
-    assert.deepEqual(await parts(preview), wanted);
+    assert.deepEqual(await parts(preview), expected);
     await button(wanda, 'Send').tap();
-    await hears(wanda, 'We need');
-    assert.deepEqual(await parts(message(wanda, 'We need')), wanted);
+    await waitForMessage(wanda, 'We need');
+    assert.deepEqual(await parts(message(wanda, 'We need')), expected);
     assert.equal(await preview.count(), 0);
     await wanda.context().close();
   });
 
   test('code is highlighted, and linked messages are previewed only with access', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('links', ['wanda', 'wim']);
+    const room = await cluster.createRoom('links', ['wanda', 'wim']);
     const secret = { visibility: 'VISIBILITY_PRIVATE' };
     const [shared, closed] = [
-      await cluster.room('ours', ['wim', 'wanda'], secret),
-      await cluster.room('his', ['wim'], secret),
+      await cluster.createRoom('ours', ['wim', 'wanda'], secret),
+      await cluster.createRoom('his', ['wim'], secret),
     ];
     const [seq, hidden] = [
-      await cluster.say('wim', shared, 'Budget: 40'),
-      await cluster.say('wim', closed, 'Salaries'),
+      await cluster.send('wim', shared, 'Budget: 40'),
+      await cluster.send('wim', closed, 'Salaries'),
     ];
-    await cluster.say(
+    await cluster.send(
       'wim',
       room,
-      `See [this](/rooms/${shared}/${seq}) and ${new URL(cluster.address(0)).origin}/rooms/${closed}/${hidden}`,
+      `See [this](/rooms/${shared}/${seq}) and ${new URL(cluster.pageUrl(0)).origin}/rooms/${closed}/${hidden}`,
     );
-    const wanda = await people.sit('wanda', {
+    const wanda = await people.openAs('wanda', {
       path: `/rooms/${room}`,
       permissions: ['clipboard-read', 'clipboard-write'],
     });
@@ -118,7 +119,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     const unavailable = wanda.getByText("The linked message was deleted, or you don't have access");
     await wanda.getByRole('link', { name: 'Budget: 40' }).waitFor();
     await unavailable.waitFor();
-    assert.deepEqual(await faultsOf(wanda), []);
+    assert.deepEqual(await accessibilityViolations(wanda), []);
     await cluster.call('wim', 'MessageService/EditMessage', {
       room: shared,
       targetSeq: String(seq),
@@ -132,17 +133,17 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
 
   test('quoting and forwarding keep the user’s text and mention no one', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('board', ['wim', 'wanda'], { visibility: 'VISIBILITY_PRIVATE' });
+    const room = await cluster.createRoom('board', ['wim', 'wanda'], { visibility: 'VISIBILITY_PRIVATE' });
     await cluster.call('wes', 'PersonService/SetProfile', { name: 'Wes Adler' });
-    const seq = await cluster.say('wim', room, '@here we move in May');
-    const quote = `> [wim](${new URL(cluster.address(0)).origin}/rooms/${room}/${seq}):\n> @here we move in May\n\n`;
-    const wanda = await people.sit('wanda', { path: `/rooms/${room}` });
+    const seq = await cluster.send('wim', room, '@here we move in May');
+    const quote = `> [wim](${new URL(cluster.pageUrl(0)).origin}/rooms/${room}/${seq}):\n> @here we move in May\n\n`;
+    const wanda = await people.openAs('wanda', { path: `/rooms/${room}` });
     const original = wanda.locator(`.message[data-seq="${seq}"]`);
-    await field(wanda).fill('Which');
+    await composer(wanda).fill('Which');
     await openMenu(original);
     await item(wanda, 'Quote').press('Enter');
     await wanda.keyboard.type(' day?\n');
-    await hears(wanda, 'Which day?');
+    await waitForMessage(wanda, 'Which day?');
     const { text, mentionAll } = (await cluster.history('wim', room)).at(-1) ?? {};
     assert.deepEqual([text, mentionAll], [`${quote}Which day?`, undefined]);
 
@@ -161,7 +162,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.getByRole('dialog').waitFor({ state: 'detached' });
     assert.ok(wanda.url().endsWith(room), 'forwarding does not leave the room');
     await wanda.locator('.room-link', { hasText: 'Wes Adler' }).click();
-    await hears(wanda, 'For your plans');
+    await waitForMessage(wanda, 'For your plans');
     const direct = wanda.url().split('/').at(-1) ?? '';
     assert.equal((await cluster.history('wes', direct)).at(-1)?.text, `${quote}For your plans`);
 
@@ -169,7 +170,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
       .getByLabel('Attach files')
       .first()
       .setInputFiles({ name: 'plan.csv', mimeType: 'text/csv', buffer: Buffer.from('a,b') });
-    await field(wanda).press('Enter');
+    await composer(wanda).press('Enter');
     await button(wanda, 'Download plan.csv').waitFor();
     await openMenu(wanda.locator('.message[data-seq]', { hasText: 'plan.csv' }));
     await item(wanda, 'Forward').click();
@@ -178,7 +179,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.getByLabel('Include attachments').check();
     await button(wanda, 'Forward').click();
     await wanda.locator('.tray').getByText('plan.csv').waitFor();
-    await field(wanda).press('Enter');
+    await composer(wanda).press('Enter');
     await button(wanda, 'Download plan.csv').waitFor();
     const hashesIn = async (id: string) =>
       (await cluster.history('wanda', id)).flatMap(({ files = [] }) => files.map(({ sha256 }) => sha256));
@@ -189,22 +190,22 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
   test('the message menu marks as unread, and offers no changes in an archived room', async () => {
     const { cluster, people } = world();
     const [room, other] = [
-      await cluster.room('marks', ['wanda', 'wim', 'wes']),
-      await cluster.room('pause', ['wanda']),
+      await cluster.createRoom('marks', ['wanda', 'wim', 'wes']),
+      await cluster.createRoom('pause', ['wanda']),
     ];
-    const targetSeq = String(await cluster.say('wim', room, 'Lunch?'));
+    const targetSeq = String(await cluster.send('wim', room, 'Lunch?'));
     const react = (person: string) => cluster.call(person, 'MessageService/React', { room, targetSeq, reaction: '👍' });
     await react('wim');
-    const wanda = await people.sit('wanda', { path: `/rooms/${room}` });
+    const wanda = await people.openAs('wanda', { path: `/rooms/${room}` });
     const row = message(wanda, 'Lunch?');
     await button(row, '👍 1').hover();
     await wanda.getByRole('tooltip', { name: 'wim' }).waitFor();
-    await field(wanda).hover();
+    await composer(wanda).hover();
     await row.press('ArrowLeft');
     await react('wanda');
     await wanda.getByRole('tooltip', { name: 'wanda and wim' }).waitFor();
 
-    await cluster.readToEnd('wanda', room);
+    await cluster.waitUntilRead('wanda', room);
     await openMenu(row);
     await item(wanda, 'Mark as unread').click();
     const link = `.room-link[href="/rooms/${room}"]`;
@@ -214,7 +215,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await wanda.locator(`${link}:not(.unread)`).waitFor();
 
     await cluster.call('wanda', 'RoomService/ArchiveRoom', { room });
-    await field(wanda).waitFor({ state: 'detached' });
+    await composer(wanda).waitFor({ state: 'detached' });
     await openMenu(row);
     await item(wanda, 'Forward').waitFor();
     assert.doesNotMatch(await row.ariaSnapshot(), /React with|Reply|Pin|Quote|Delete/);
@@ -226,12 +227,12 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
   test('scheduled messages can be edited, cancelled or sent now without losing text', async () => {
     const { cluster, people } = world();
     await cluster.call('wim', 'PersonService/SetProfile', { name: 'wim', timeZone: 'Asia/Kolkata' });
-    const room = await cluster.room('later', ['wanda', 'wim']);
-    const wanda = await people.sit('wanda', { path: `/rooms/${room}` });
-    await options(wanda).waitFor();
-    await field(wanda).pressSequentially('Morning @wi');
+    const room = await cluster.createRoom('later', ['wanda', 'wim']);
+    const wanda = await people.openAs('wanda', { path: `/rooms/${room}` });
+    await sendOptions(wanda).waitFor();
+    await composer(wanda).pressSequentially('Morning @wi');
     await wanda.getByRole('option', { name: 'wim' }).click();
-    await options(wanda).press('Enter');
+    await sendOptions(wanda).press('Enter');
     await item(wanda, 'Morning in wim’s time zone').press('Enter');
     await wanda.getByText('Your message will be sent').waitFor();
     const { messages } = await cluster.call<{ messages: { sendAt: string }[] }>(
@@ -240,8 +241,8 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     );
     assert.match(messages[0]?.sendAt ?? '', /T03:30:00/);
 
-    await field(wanda).fill('Second thoughts');
-    await options(wanda).click();
+    await composer(wanda).fill('Second thoughts');
+    await sendOptions(wanda).click();
     await item(wanda, 'Custom time').click();
     const time = wanda.getByLabel('Date and time');
     const suggested = await time.inputValue();
@@ -252,7 +253,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await button(wanda, 'Schedule').click();
     await wanda.getByText('2 messages are scheduled').waitFor();
     assert.equal(await wanda.locator('.rows [data-seq]').count(), 2, 'the room shows only its initial system messages');
-    await field(wanda).fill('half a sentence');
+    await composer(wanda).fill('half a sentence');
     await wanda.getByRole('link', { name: 'View', exact: true }).click();
 
     const listed = (name: string, hasText: string): Locator =>
@@ -265,8 +266,8 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await button(listed('Scheduled', 'Good day'), 'Send now').click();
     await button(wanda, 'Edit draft').click();
     await message(wanda, 'Good day').locator('.mention').waitFor();
-    assert.deepEqual(await said(room), ['Good day @wim']);
-    assert.equal(await field(wanda).inputValue(), 'Second thoughts\n\nhalf a sentence');
+    assert.deepEqual(await sentTexts(room), ['Good day @wim']);
+    assert.equal(await composer(wanda).inputValue(), 'Second thoughts\n\nhalf a sentence');
 
     await scheduleAndArchive(room, 'Too late');
     await wanda.goto('/drafts');
@@ -274,7 +275,7 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
       .getByText(/Not sent.*archived/)
       .waitFor();
     await cluster.call('wanda', 'RoomService/ArchiveRoom', { room, unarchive: true });
-    assert.deepEqual(await faultsOf(wanda), []);
+    assert.deepEqual(await accessibilityViolations(wanda), []);
     await button(wanda, 'Edit draft').click();
     await wanda.getByText('A scheduled message was not sent').waitFor();
     await wanda.context().close();
@@ -282,30 +283,36 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
 
   test('a read confirmation request survives a reload, and shows responses live', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('safety', ['wanda', 'wim', 'wes']);
+    const room = await cluster.createRoom('safety', ['wanda', 'wim', 'wes']);
     const path = `/rooms/${room}`;
-    const [wanda, wim] = await Promise.all([people.sit('wanda', { path }), people.sit('wim', { path, ...PHONE })]);
-    await options(wanda).click();
+    const [wanda, wim] = await Promise.all([
+      people.openAs('wanda', { path }),
+      people.openAs('wim', { path, ...PHONE }),
+    ]);
+    await sendOptions(wanda).click();
     await item(wanda, 'Request read confirmation').click();
     await button(wanda, 'Add to message').click();
-    await untilKept(wanda, 'drafts', 'acknowledgeBy');
+    await waitUntilStored(wanda, 'drafts', 'acknowledgeBy');
     await wanda.reload();
     await wanda.getByText('Readers will be asked to confirm').waitFor();
-    await write(wanda, 'Helmets from Monday on');
-    await hears(wanda, 'Helmets');
+    await sendMessage(wanda, 'Helmets from Monday on');
+    await waitForMessage(wanda, 'Helmets');
     await wanda.reload();
     await button(wanda, 'View confirmations').click();
     await wanda.getByText('Confirmed by 0 of 2').waitFor();
     await wim.getByText('Your confirmation is logged permanently').waitFor();
-    assert.deepEqual(await faultsOf(wim), []);
+    assert.deepEqual(await accessibilityViolations(wim), []);
     await button(wim, 'I have read this').tap();
     await wim.getByText('You confirmed reading this message').waitFor();
     await wanda.getByRole('region', { name: 'Confirmed' }).getByText('wim').waitFor();
     await wanda.getByRole('region', { name: 'Pending' }).getByText('wes').waitFor();
     await wanda.getByRole('radio', { name: 'Pending' }).press('Space');
     await wanda.getByRole('region', { name: 'Confirmed' }).waitFor({ state: 'detached' });
-    const [saved] = await Promise.all([wanda.waitForEvent('download'), button(wanda, 'Download CSV').click()]);
-    assert.match(await readFile(await saved.path(), 'utf8'), /\n"wes.*"No",""\r\n"wim".*"Yes","[\d-]+ [\d:]+"\r\n$/i);
+    const [download] = await Promise.all([wanda.waitForEvent('download'), button(wanda, 'Download CSV').click()]);
+    assert.match(
+      await readFile(await download.path(), 'utf8'),
+      /\n"wes.*"No",""\r\n"wim".*"Yes","[\d-]+ [\d:]+"\r\n$/i,
+    );
     await button(wanda, 'Send reminder').click();
     await wanda.getByText("Reminding everyone who hasn't confirmed").waitFor();
     await button(wanda, 'Send reminder').click();
@@ -319,11 +326,11 @@ export function writing(world: () => { cluster: Cluster; people: People }): void
     await openMenu(message(wanda, 'Helmets'));
     await item(wanda, 'Change due date').waitFor();
     assert.equal(await item(wanda, 'Edit').count(), 0);
-    assert.deepEqual(await said(room), ['Helmets from Monday on']);
+    assert.deepEqual(await sentTexts(room), ['Helmets from Monday on']);
 
     await wanda.goto('/mentions');
-    await cluster.say('wim', room, 'Gloves too');
-    await choose(wim, message(wim, 'Gloves'), 'Request read confirmation');
+    await cluster.send('wim', room, 'Gloves too');
+    await tapMenuItem(wim, message(wim, 'Gloves'), 'Request read confirmation');
     await button(wim, 'Request').tap();
     const waiting = wanda.getByRole('region', { name: 'Waiting for your confirmation' });
     await waiting.getByText('Gloves too').waitFor();
