@@ -51,11 +51,11 @@ impl Ledger {
     }
 
     /// Records an acked message.
-    pub(crate) fn said(&self, room: &str, said: Said) {
+    pub(crate) fn said(&self, room: &str, message: Said) {
         let mut acked = self.lock();
-        let ends = acked.rooms.entry(room.to_owned()).or_insert_with(|| Ends::of(&said));
-        if said.seq > ends.newest.seq {
-            ends.newest = said;
+        let ends = acked.rooms.entry(room.to_owned()).or_insert_with(|| Ends::of(&message));
+        if message.seq > ends.newest.seq {
+            ends.newest = message;
         }
     }
 
@@ -75,10 +75,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_newest_is_that_with_the_highest_seq_whichever_ack_comes_last() {
-        let (ledger, said) = (Ledger::default(), |seq: u64| Said { seq, text: seq.to_string() });
-        [3, 9, 7].into_iter().for_each(|seq| ledger.said("room", said(seq)));
-        assert_eq!(ledger.now().rooms["room"], Ends { oldest: said(3), newest: said(9) });
-        assert_eq!(ledger.now().oldest().rooms["room"], Ends::of(&said(3)));
+    fn newest_message_has_highest_seq_regardless_of_ack_order() {
+        let (ledger, message) = (Ledger::default(), |seq: u64| Said { seq, text: seq.to_string() });
+        [3, 9, 7].into_iter().for_each(|seq| ledger.said("room", message(seq)));
+        assert_eq!(ledger.now().rooms["room"], Ends { oldest: message(3), newest: message(9) });
+        assert_eq!(ledger.now().oldest().rooms["room"], Ends::of(&message(3)));
     }
 }
