@@ -146,7 +146,7 @@ fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, open: &mut
                 report.add(Violation::Doubled, || format!("{op:032x} was acked twice at {seq} of room {room:032x}"));
             }
             if entry.digest != sent.digest {
-                report.add(Violation::Phantom, || format!("seq {seq} of room {room:032x} is not what {op:032x} said"));
+                report.add(Violation::Phantom, || format!("seq {seq} of room {room:032x} differs from the text of {op:032x}"));
             }
             let (made, near) = (entry.invoked, sent.invoked.saturating_sub(NEAR)..=at.saturating_add(NEAR));
             if entry.client == NOBODY && made != NEVER && !near.contains(&made) {
@@ -190,7 +190,7 @@ fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
     }
     for (op, (room, seq)) in open.missing {
         report.add(Violation::Lost, || {
-            format!("{op:032x} was acked as seq {seq} of room {room:032x}, which has none such")
+            format!("{op:032x} was acked as seq {seq} of room {room:032x}, but is not there")
         });
     }
     strayed(&strays, &taken, rooms, report);
@@ -204,7 +204,7 @@ fn strayed(strays: &[(u128, u64, u128)], taken: &HashSet<u128>, rooms: &Rooms, r
     for (room, seq, op) in strays {
         let (violation, what) = match twice.contains(op) || taken.contains(op) {
             true => (Violation::Doubled, "is there twice"),
-            false => (Violation::Phantom, "was sent by nobody"),
+            false => (Violation::Phantom, "was not sent by any client"),
         };
         report.add(violation, || format!("{op:032x} at seq {seq} of room {room:032x} {what}"));
     }

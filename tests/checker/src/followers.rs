@@ -59,9 +59,9 @@ impl Stream<'_> {
                 let what = match self.rooms.at(room, seq) {
                     _ if seq != before + 1 => "is out of turn",
                     Some(entry) if entry.digest == digest(text.as_bytes()) => return Ok(()),
-                    Some(_) => "says something else than the record",
+                    Some(_) => "differs from the audit log",
                     None if is_given_up => return Ok(()),
-                    None => "is not in the record",
+                    None => "is not in the audit log",
                 };
                 self.report
                     .add(Violation::Stream, || format!("{name}: seq {seq} of room {room:032x} after {before} {what}"));
@@ -79,7 +79,7 @@ impl Stream<'_> {
                 let head = self.rooms.head(room);
                 if (before, seq) != (head, head) {
                     self.report.add(Violation::Stream, || {
-                        format!("{name} ended room {room:032x} at seq {before}, told {seq}; the record has {head}")
+                        format!("{name} ended room {room:032x} at seq {before}, expecting {seq}; the audit log has {head}")
                     });
                 }
             }

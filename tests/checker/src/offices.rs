@@ -67,12 +67,12 @@ impl Offices {
                     let after = entry.invoked.saturating_sub(cut.during.start);
                     let what = || {
                         let (seq, seconds) = (room.seq(place), after / SECOND);
-                        format!("seq {seq} of room {id:032x} was sent when {} was cut off for {seconds} s", home.site)
+                        format!("seq {seq} of room {id:032x} was sent when {} was isolated for {seconds} s", home.site)
                     };
                     if after > home.alone_s.saturating_mul(SECOND) {
                         report.add(Violation::Overstayed, || format!("{}; its lease is {} s", what(), home.alone_s));
                     } else if after > NOTICED && !entry.alone {
-                        report.add(Violation::Unmarked, || format!("{}, and the record does not say so", what()));
+                        report.add(Violation::Unmarked, || format!("{}, but the audit log does not mark it", what()));
                     }
                 }
             }

@@ -19,7 +19,7 @@ pub(crate) struct Clock {
 }
 
 impl Clock {
-    /// Converts a wall-clock time to the clients' clock, clamped to that clock's range.
+    /// Converts a Unix time to the clients' clock, clamped to that clock's range.
     pub(crate) fn moment(self, time_us: i64) -> u64 {
         let at = i128::from(self.at) + (i128::from(time_us) - i128::from(self.unix_us)) * 1_000;
         u64::try_from(at.clamp(0, i128::from(NEVER - 1))).unwrap_or_default()

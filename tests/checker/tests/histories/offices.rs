@@ -1,4 +1,4 @@
-//! An office that is cut off, comes back or burns: what it may do is let pass, and nothing else.
+//! Histories in which an office is isolated, and then reconnects or is destroyed. Only permitted behaviour passes.
 
 use hansard_checker::format::Cluster;
 use hansard_checker::{Violation, check_files};
@@ -11,7 +11,7 @@ const ROOM: u128 = 1;
 const OFFICE_ALONE: u16 = 145;
 const OFFICE_BACK: u16 = 146;
 
-/// One room at home in an office with a lease of 30 s, which is cut off from the first second to the fiftieth.
+/// One room, whose home office has a lease of 30 s and is isolated from second 1 to second 50.
 fn cut_off(burnt: bool) -> Run {
     let mut run = run(&Size { rooms: 1, clients: 1, sends: 0 });
     run.followers.clear();
@@ -27,7 +27,7 @@ fn record(run: &mut Run, kind: u16, room: u128, seq: u64) {
     run.nodes.iter_mut().for_each(|node| node[0].entries.push(entry.clone()));
 }
 
-/// A send that is acked at once.
+/// Adds a send that is acked immediately.
 fn ack(run: &mut Run, seq: u64, second: u64) {
     let (at, text) = (second * SECOND, String::new());
     run.clients[0].push(Send { op: seq.into(), room: ROOM, text, at, outcome: Outcome::Acked(seq, at + 1) });
@@ -38,7 +38,7 @@ fn say(run: &mut Run, seq: u64, second: u64) {
     record(run, 2, ROOM, seq);
 }
 
-/// The kinds of violations, and how many messages were resent.
+/// Returns the kinds of violations, and the number of resent messages.
 fn found(run: &Run) -> (Vec<Violation>, u64) {
     let directory = tempfile::tempdir().unwrap();
     run.write(directory.path());
@@ -46,10 +46,10 @@ fn found(run: &Run) -> (Vec<Violation>, u64) {
     (summary.report.examples().iter().map(|(violation, _)| *violation).collect(), summary.resent)
 }
 
-// Promise lease-ends: The checker finds what an office has committed after its lease, or without saying that it was
-// alone.
+// Promise lease-ends: The checker reports messages that an office committed after its lease, or without marking its
+// isolation.
 #[test]
-fn an_office_talks_on_within_its_lease_and_on_record() {
+fn isolated_office_commits_only_within_lease_and_marked() {
     let alone = |marks: &[u16], second| {
         let mut run = cut_off(false);
         marks.iter().for_each(|kind| record(&mut run, *kind, 0, 0));
@@ -151,7 +151,7 @@ fn only_rooms_of_a_destroyed_office_may_skip_seqs() {
 }
 
 #[test]
-fn a_subscriber_misses_only_what_a_rescue_has_skipped() {
+fn subscriber_may_miss_only_seqs_skipped_by_failover() {
     let follows = |missing_from| {
         let mut run = failed_over(1_000);
         let event = |seq| Seen::Event(ROOM, seq, String::new());

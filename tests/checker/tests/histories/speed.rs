@@ -1,12 +1,12 @@
-//! A million operations take at most a minute of CPU time; what is asserted leaves room for machines ten times slower than
-//! that which wrote this.
+//! Checking a million operations takes at most a minute of CPU time. The limit allows for a machine that is ten times
+//! slower than a development machine.
 
 use std::time::Duration;
 
 use crate::support::{Size, run};
 use hansard_checker::check_files;
 
-/// CPU time of this process so far, user and system.
+/// Returns the user and system CPU time of this process so far.
 fn cpu() -> Duration {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap();
     let after_name = stat.rsplit_once(')').unwrap().1;

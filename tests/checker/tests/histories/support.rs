@@ -1,4 +1,4 @@
-//! Histories of a cluster that keeps its promises, to be damaged by tests.
+//! Generates the histories of a correct cluster, which tests then corrupt.
 
 use std::path::Path;
 
@@ -9,13 +9,13 @@ use hansard_checker::tree::{Tree, leaf};
 use hmac::{Hmac, Mac};
 use sha2::Sha256;
 
-/// When a run began, microseconds since 1970.
+/// The start of a run, in microseconds since 1970.
 const BEGAN_US: i64 = 1_800_000_000_000_000;
 
-/// The kind of the entry with which a room goes on after a rescue.
+/// The kind of the entry with which a room resumes after a forced failover.
 pub(crate) const ROOM_RESTORED: u16 = 114;
 
-/// What became of a send.
+/// The outcome of a send. An ack has a seq and a time.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) enum Outcome {
     Acked(u64, u64),
@@ -52,7 +52,7 @@ pub(crate) struct Entry {
 pub(crate) enum Seen {
     Event(u128, u64, String),
     Missing(u128, u64, u64),
-    /// It comes back to a room, for what is after a seq.
+    /// The subscriber reconnects, and follows a room from after this seq.
     Back(u128, u64),
     End(u128, u64),
 }
@@ -61,11 +61,11 @@ pub(crate) enum Seen {
 pub(crate) struct Replica {
     pub(crate) shard: u128,
     pub(crate) entries: Vec<Entry>,
-    /// Put in the place of the true root.
+    /// Overrides the correct root.
     pub(crate) root: Option<[u8; 32]>,
 }
 
-/// Everything that is written of a run.
+/// The content of all histories of a run.
 #[derive(Clone, Debug)]
 pub(crate) struct Run {
     pub(crate) clients: Vec<Vec<Send>>,
@@ -74,13 +74,13 @@ pub(crate) struct Run {
     pub(crate) voters: Vec<String>,
     /// Entries that the voters had when they were compared.
     pub(crate) compared: u64,
-    /// The time of day when the clients' clock began, microseconds since 1970.
+    /// The Unix time at which the clients' clock started, in microseconds.
     pub(crate) began_us: i64,
-    /// What else is known of the cluster.
+    /// Additional lines of the `cluster` history.
     pub(crate) known: Vec<Cluster<'static>>,
 }
 
-/// How large a run is.
+/// The size of a generated run.
 pub(crate) struct Size {
     pub(crate) rooms: u128,
     pub(crate) clients: usize,
@@ -93,8 +93,8 @@ impl Default for Size {
     }
 }
 
-/// A run of one shard on three nodes. Every client has one send at a time; each 20th outcome is unknown, and each second
-/// of those is in the record all the same.
+/// Generates a run of one shard on three nodes. Each client has one send in flight at a time. Every 20th outcome is
+/// unknown, and half of those sends are in the audit log.
 pub(crate) fn run(size: &Size) -> Run {
     let mut clients = vec![vec![]; size.clients];
     let mut entries: Vec<Entry> = vec![];
@@ -121,7 +121,7 @@ pub(crate) fn run(size: &Size) -> Run {
                 Outcome::Unknown
             }
             27 => Outcome::Refused,
-            // Sends of different clients overlap; those of one do not.
+            // Sends of different clients overlap, but those of the same client do not.
             _ => Outcome::Acked(place(), at + 1_500),
         };
         clients[client].push(Send { op, room, text, at, outcome });

@@ -1,4 +1,4 @@
-//! Each kind of violation, seeded into a run without any, is found, as what it is.
+//! Injects each kind of violation into a correct run, and checks that it is reported as that kind.
 
 use crate::support::{Entry, Outcome, Replica, Run, Seen, Size, run};
 use hansard_checker::{Summary, Violation, check_files};
@@ -9,7 +9,7 @@ fn checked(run: &Run) -> anyhow::Result<Summary> {
     check_files(&[directory.path().to_owned()], 1)
 }
 
-/// What is found once a run is damaged.
+/// Corrupts a run, and returns the kinds of violations that are reported.
 fn found(damage: impl FnOnce(&mut Run)) -> Vec<Violation> {
     let mut run = run(&Size::default());
     damage(&mut run);
@@ -20,10 +20,10 @@ fn found(damage: impl FnOnce(&mut Run)) -> Vec<Violation> {
     found
 }
 
-/// The same damage on every node, so that only the clients can tell.
+/// Applies the same corruption to every node, so that only the senders' histories reveal it.
 fn everywhere(run: &mut Run, damage: impl Fn(&mut Replica)) {
     run.nodes.iter_mut().for_each(|node| damage(&mut node[0]));
-    // What subscribers saw is damaged alike.
+    // Make the subscribers' histories match.
     let entries = &run.nodes[0][0].entries;
     let mut seen: Vec<Seen> = entries.iter().map(|e| Seen::Event(e.room, e.seq, e.text.clone())).collect();
     for room in 1..=3 {
@@ -32,16 +32,16 @@ fn everywhere(run: &mut Run, damage: impl Fn(&mut Replica)) {
     run.followers = vec![seen; 2];
 }
 
-/// The index of an entry in the middle whose send was acked.
+/// Returns the index of an entry in the middle whose send was acked.
 fn acked_entry(run: &Run) -> usize {
     let acked = |op| run.clients.iter().flatten().any(|s| s.op == op && matches!(s.outcome, Outcome::Acked(..)));
     (100..).find(|at| acked(run.nodes[0][0].entries[*at].op)).unwrap()
 }
 
-// Promise acked-is-durable: A broken promise is found in the histories of clients and nodes, by code that shares
-// nothing with theirs.
+// Promise acked-is-durable: Violations are detected in the histories of clients and nodes, by code that is independent
+// of theirs.
 #[test]
-fn nothing_in_a_run_without_damage() {
+fn correct_run_has_no_violations() {
     let run = run(&Size::default());
     for parts in [1, 3] {
         let directory = tempfile::tempdir().unwrap();
@@ -55,7 +55,7 @@ fn nothing_in_a_run_without_damage() {
 
 // Promise acked-is-durable.
 #[test]
-fn an_acked_send_that_is_nowhere() {
+fn missing_acked_send_is_reported_as_lost() {
     let found = found(|run| {
         let at = acked_entry(run);
         let gone = run.nodes[0][0].entries[at].clone();
@@ -64,7 +64,7 @@ fn an_acked_send_that_is_nowhere() {
             replica.entries.iter_mut().filter(|e| e.room == gone.room && e.seq > gone.seq).for_each(|e| e.seq -= 1);
         });
         run.compared -= 1;
-        // All behind it were acked at the seqs that they now have.
+        // Adjust the acks of all later messages to their new seqs.
         for send in run.clients.iter_mut().flatten().filter(|send| send.room == gone.room && send.op != gone.op) {
             if let Outcome::Acked(seq, _) = &mut send.outcome {
                 *seq -= u64::from(*seq > gone.seq);
@@ -75,7 +75,7 @@ fn an_acked_send_that_is_nowhere() {
 }
 
 #[test]
-fn an_acked_send_at_the_end_that_is_nowhere() {
+fn missing_last_acked_send_is_reported_as_lost() {
     let found = found(|run| {
         let last = run.nodes[0][0].entries.len() - 1;
         everywhere(run, |replica| drop(replica.entries.remove(last)));
@@ -84,7 +84,7 @@ fn an_acked_send_at_the_end_that_is_nowhere() {
     assert_eq!(found, [Violation::Lost]);
 }
 
-/// Puts one more entry at the end of a room.
+/// Appends an entry to room 2 on every node.
 fn append(run: &mut Run, op: u128, text: &str) {
     everywhere(run, |replica| {
         let mut entry = replica.entries.iter().rfind(|entry| entry.room == 2).unwrap().clone();
@@ -95,7 +95,7 @@ fn append(run: &mut Run, op: u128, text: &str) {
 
 // Promise acked-is-durable.
 #[test]
-fn an_acked_send_twice() {
+fn acked_send_stored_twice_is_reported_as_doubled() {
     let found = found(|run| {
         let entry = run.nodes[0][0].entries[acked_entry(run)].clone();
         let send = run.clients.iter_mut().flatten().find(|send| send.op == entry.op).unwrap();
@@ -107,7 +107,7 @@ fn an_acked_send_twice() {
 
 // Promise retries-are-safe.
 #[test]
-fn an_unknown_send_twice() {
+fn unknown_send_stored_twice_is_reported_as_doubled() {
     let found = found(|run| {
         let is_there = |op| run.nodes[0][0].entries.iter().any(|entry| entry.op == op);
         let mut unknown = run.clients.iter().flatten().filter(|send| send.outcome == Outcome::Unknown);
@@ -118,7 +118,7 @@ fn an_unknown_send_twice() {
 }
 
 #[test]
-fn a_send_that_was_acked_twice() {
+fn send_acked_twice_is_reported_as_doubled() {
     let found = found(|run| {
         let mut again = run.clients[0].iter().find(|send| matches!(send.outcome, Outcome::Acked(..))).unwrap().clone();
         again.at += 10;
@@ -129,13 +129,13 @@ fn a_send_that_was_acked_twice() {
 
 // Promise one-order.
 #[test]
-fn a_message_of_nobody() {
+fn unsent_message_is_reported_as_phantom() {
     assert_eq!(found(|run| append(run, 999_999, "who said that?")), [Violation::Phantom]);
 }
 
 // Promise retries-are-safe.
 #[test]
-fn a_message_that_was_refused() {
+fn stored_refused_message_is_reported_as_phantom() {
     let found = found(|run| {
         let refused = run.clients.iter().flatten().find(|send| send.outcome == Outcome::Refused).unwrap().clone();
         append(run, refused.op, &refused.text);
@@ -144,7 +144,7 @@ fn a_message_that_was_refused() {
 }
 
 #[test]
-fn a_message_that_says_something_else() {
+fn altered_message_is_reported_as_phantom() {
     let found = found(|run| {
         let at = acked_entry(run);
         everywhere(run, |replica| replica.entries[at].text.push('!'));
@@ -153,7 +153,7 @@ fn a_message_that_says_something_else() {
 }
 
 #[test]
-fn a_send_at_another_seq_than_was_told() {
+fn ack_with_wrong_seq_is_reported_as_reordered() {
     let found = found(|run| {
         let send = run.clients[2].iter_mut().find(|send| matches!(send.outcome, Outcome::Acked(..))).unwrap();
         let Outcome::Acked(seq, _) = &mut send.outcome else { unreachable!() };
@@ -162,7 +162,7 @@ fn a_send_at_another_seq_than_was_told() {
     assert_eq!(found, [Violation::Reordered]);
 }
 
-/// Swaps two neighbours in a room, and what their senders were told.
+/// Swaps two adjacent messages of a room, and the seqs in their acks.
 fn swap(run: &mut Run, of_one_client: bool) {
     let place = |send: &crate::support::Send| match send.outcome {
         Outcome::Acked(seq, _) => Some((send.room, seq)),
@@ -202,15 +202,15 @@ fn swap(run: &mut Run, of_one_client: bool) {
 
 // Promise one-order.
 #[test]
-fn an_order_that_real_time_forbids() {
+fn real_time_order_violation_is_reported_as_reordered() {
     assert_eq!(found(|run| swap(run, false)), [Violation::Reordered]);
 }
 
 #[test]
-fn an_order_that_is_not_its_clients() {
+fn client_order_violation_is_reported_as_reordered() {
     let size = Size { clients: 1, ..Size::default() };
     let mut run = run(&size);
-    // Only one client: its next send begins after the ack.
+    // With a single client, each send begins after the previous ack.
     run.clients[0].iter_mut().for_each(|send| send.at *= 10);
     for send in run.clients[0].iter_mut() {
         if let Outcome::Acked(_, at) = &mut send.outcome {
@@ -225,13 +225,13 @@ fn an_order_that_is_not_its_clients() {
 }
 
 #[test]
-fn an_unknown_send_before_what_was_acked_is_no_violation_but_the_other_way_round_is() {
+fn unknown_send_must_follow_messages_acked_before_it_began() {
     let outcome = |late: bool| {
         found(move |run| {
             let op = run.nodes[0][0].entries[acked_entry(run)].op;
             let send = run.clients.iter_mut().flatten().find(|send| send.op == op).unwrap();
             send.outcome = Outcome::Unknown;
-            // It began after all others had their acks, yet is in the middle.
+            // A late send begins after all others were acked, yet its entry is in the middle.
             send.at = if late { 9_000_000 } else { send.at };
         })
     };
@@ -241,7 +241,7 @@ fn an_unknown_send_before_what_was_acked_is_no_violation_but_the_other_way_round
 
 // Promise one-order.
 #[test]
-fn a_hole_in_a_room() {
+fn skipped_seq_is_reported_as_gap() {
     let found = found(|run| {
         let at = acked_entry(run);
         everywhere(run, |replica| {
@@ -254,7 +254,7 @@ fn a_hole_in_a_room() {
 
 // Promise delivered-once.
 #[test]
-fn subscribers_that_miss_double_change_or_stop() {
+fn missed_repeated_or_altered_events_are_stream_violations() {
     let stream = |damage: fn(&mut Vec<Seen>)| found(|run| damage(&mut run.followers[1]));
     let event = |seen: &[Seen]| (50..).find(|at| matches!(seen[*at], Seen::Event(..))).unwrap();
     assert_eq!(event(&run(&Size::default()).followers[0]), 50);
@@ -275,9 +275,9 @@ fn subscribers_that_miss_double_change_or_stop() {
 }
 
 // Promise delivered-once.
-/// Nothing that such a subscriber is handed out is out of turn: what it asked for tells.
+/// Such a subscriber receives consecutive events, so only its start cursor reveals the violation.
 #[test]
-fn subscribers_that_come_back_for_less_or_more_than_they_lack() {
+fn resuming_from_wrong_cursor_is_a_stream_violation() {
     let back = |come: fn(&mut Vec<Seen>, u128, u64)| {
         found(|run| {
             let seen = &mut run.followers[1];
@@ -300,13 +300,13 @@ fn subscribers_that_come_back_for_less_or_more_than_they_lack() {
 
 // Promise replicas-agree.
 #[test]
-fn replicas_that_differ_lag_or_are_missing() {
+fn differing_lagging_or_missing_voters_are_reported() {
     let changed = found(|run| run.nodes[2][0].entries[120].text.push('!'));
     assert_eq!(changed, [Violation::Replica]);
     assert_eq!(found(|run| drop(run.nodes[1][0].entries.pop())), [Violation::Replica]);
     assert_eq!(found(|run| drop(run.nodes[1].pop())), [Violation::Replica]);
     assert_eq!(found(|run| run.voters[2] = "n9".to_owned()), [Violation::Replica]);
-    // What does not vote may lag.
+    // A replica that is not a voter may lag.
     let lags = |run: &mut Run| {
         run.nodes[1][0].entries.pop();
         run.voters.remove(1);
@@ -315,7 +315,7 @@ fn replicas_that_differ_lag_or_are_missing() {
 }
 
 #[test]
-fn replicas_that_were_stopped_later_may_have_more_but_not_something_else() {
+fn replicas_may_have_extra_entries_only_if_they_agree() {
     fn refusals(run: &mut Run, node: usize, op: u128) {
         run.nodes[node][0].entries.push(Entry { op, room: 0, seq: 0, kind: 0x21, text: String::new() });
     }
@@ -329,19 +329,19 @@ fn replicas_that_were_stopped_later_may_have_more_but_not_something_else() {
 
 // Promise replicas-agree.
 #[test]
-fn a_root_that_is_not_that_of_the_leaves() {
+fn wrong_merkle_root_is_reported() {
     assert_eq!(found(|run| run.nodes[1][0].root = Some([3; 32])), [Violation::Tree]);
 }
 
 #[test]
-fn entries_whose_time_is_far_from_the_true_one() {
+fn entry_time_far_from_true_time_is_reported() {
     let shifted = |seconds: i64| found(|run| run.began_us -= seconds * 1_000_000);
     assert_eq!(shifted(7_200), [Violation::Time]);
     assert_eq!(shifted(30), []);
 }
 
 #[test]
-fn histories_that_are_cut_short_are_errors() {
+fn truncated_history_is_an_error() {
     let directory = tempfile::tempdir().unwrap();
     run(&Size::default()).write(directory.path());
     let node = directory.path().join("node-n1.history");
