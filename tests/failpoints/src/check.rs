@@ -1,4 +1,4 @@
-//! What the cluster kept, at the end.
+//! The final check of the cluster's data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -12,10 +12,10 @@ use hansard_checker::{Summary, Writer, check_files};
 use crate::PATIENCE;
 use crate::cluster::{Cluster, NODES, Place, applied};
 
-/// Between two looks at all replicas.
+/// The interval between two comparisons of the replicas.
 const LOOK: Duration = Duration::from_millis(200);
 
-/// Waits until all replicas are equal, stops everything, and has all histories checked.
+/// Waits until all replicas are equal, stops all servers, and checks the histories.
 pub(crate) fn check(cluster: &mut Cluster, chaos: &Path, histories: &Path) -> Result<Summary> {
     let until = Instant::now() + PATIENCE;
     let places = loop {
@@ -42,8 +42,8 @@ pub(crate) fn check(cluster: &mut Cluster, chaos: &Path, histories: &Path) -> Re
     check_files(&[histories.to_owned()], 1).context("checking the histories")
 }
 
-/// Where everything is, and how many entries each shard's record has, if its replicas have applied the same; else what is not
-/// so yet.
+/// Returns each shard's placement and audit log size, if all its replicas have applied the same entries. Otherwise the
+/// error says what differs.
 fn equal(cluster: &mut Cluster) -> Result<Vec<(Place, u64)>> {
     let places = cluster.places()?;
     let replicas: Vec<BTreeMap<String, (u64, u64)>> = (0..NODES).map(applied).collect::<Result<_>>()?;

@@ -1,4 +1,4 @@
-//! The cluster under test: three nodes that found it, one that joins it, two routers, and an operator.
+//! The cluster under test: three initial nodes, one node that joins later, two routers and an operator.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Read, Write};
@@ -16,20 +16,20 @@ use tokio::runtime::Runtime;
 use crate::PATIENCE;
 use crate::process::{GLANCE, Server};
 
-/// Nodes that found the cluster.
+/// The number of nodes that bootstrap the cluster.
 pub(crate) const FOUNDERS: usize = 3;
-/// The node that joins it.
+/// The index of the node that joins later.
 pub(crate) const JOINER: usize = 3;
-/// Nodes in all; servers have these numbers, and then routers.
+/// The total number of nodes. Servers are indexed with nodes first, then routers.
 pub(crate) const NODES: usize = 4;
 pub(crate) const ROUTERS: usize = 2;
 const SHARDS: usize = 6;
-/// How long an operator waits for an answer: whoever asks may have to start the node again that would give it.
+/// The deadline of an operator's call. It is short, because the caller may have to restart the node that would respond.
 const OPERATOR: Duration = Duration::from_secs(10);
-/// How long a node may take to say how it is.
+/// The timeout of a request to a node's metrics listener.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// See the module.
+/// The cluster's servers, and the clients that control it.
 pub(crate) struct Cluster {
     /// Nodes, then routers.
     pub(crate) servers: Vec<Server>,
@@ -39,7 +39,7 @@ pub(crate) struct Cluster {
     operator: Option<Client>,
 }
 
-/// A loopback address of this process's own, so that no two clusters on a machine meet.
+/// Returns a loopback address derived from the process id, so that clusters on the same machine do not collide.
 fn host(number: usize) -> String {
     let id = process::id();
     format!("127.{}.{}.{}", 1 + (id >> 8) % 250, id % 256, 1 + number)
@@ -53,7 +53,7 @@ fn router_url(number: usize) -> String {
     format!("http://{}:7500", host(router(number)))
 }
 
-/// Which shard is where, and who leads it: nodes by number.
+/// A shard's leader and voters, as node indexes.
 #[derive(Debug)]
 pub(crate) struct Place {
     pub(crate) id: String,
@@ -63,7 +63,7 @@ pub(crate) struct Place {
 }
 
 impl Cluster {
-    /// Writes all settings below a directory; nothing runs yet.
+    /// Writes the configuration of all servers into `directory`, without starting them.
     pub(crate) fn make(hansard: &Path, directory: &Path) -> Result<Self> {
         let issuer = Issuer::new()?;
         issuer.write_jwks(&directory.join("jwks.json"))?;
@@ -89,24 +89,24 @@ impl Cluster {
         })
     }
 
-    /// A token for a person.
+    /// Returns a token for a user.
     pub(crate) fn token(&self, subject: &str) -> Result<String> {
         self.issuer.token(subject, if subject == "operator" { &["operator"] } else { &[] })
     }
 
-    /// Connects as a person.
+    /// Connects with a user's token, trying the router `first` first.
     pub(crate) async fn connect(token: String, first: usize) -> Result<Client, ClientError> {
         Self::connect_for(PATIENCE, token, first).await
     }
 
-    /// Connects; each request may take so long.
+    /// Like [`Self::connect`], with a deadline for each request.
     async fn connect_for(deadline: Duration, token: String, first: usize) -> Result<Client, ClientError> {
         let mut routers: Vec<String> = (0..ROUTERS).map(router_url).collect();
         routers.rotate_left(first % ROUTERS);
         Client::connect(Config { connect_deadline: PATIENCE, deadline, ..Config::new(routers, token) }).await
     }
 
-    /// Says it as the operator, who waits for the answer a while.
+    /// Makes a call as the operator.
     pub(crate) fn operate<T>(&mut self, say: impl AsyncFn(&Client) -> Result<T, ClientError>) -> Result<T> {
         let token = self.token("operator")?;
         let operator = match self.operator.take().filter(|client| client.ended().is_none()) {
@@ -118,7 +118,7 @@ impl Cluster {
         Ok(said?)
     }
 
-    /// All shards.
+    /// Returns the placement of all shards.
     pub(crate) fn places(&mut self) -> Result<Vec<Place>> {
         let GetClusterStatusResponse { nodes, shards, .. } =
             self.operate(async |client| client.cluster_status().await)?;
@@ -136,14 +136,15 @@ impl Cluster {
         Ok(shards.into_iter().map(place).collect())
     }
 
-    /// The id of a node, as the cluster knows it.
+    /// Returns the cluster's id for a node index.
     pub(crate) fn id(&mut self, node: usize) -> Result<u64> {
         let status = self.operate(async |client| client.cluster_status().await)?;
         let found = status.nodes.iter().find(|other| other.address == node_address(node));
         Ok(found.with_context(|| format!("node{node} is not known"))?.id)
     }
 
-    /// Asks the leader of a shard to hand over to another node. May come to nothing: whoever wants to see it done asks again.
+    /// Asks a shard's leader to transfer leadership to another node. The transfer may fail silently, so callers must
+    /// retry.
     pub(crate) fn hand_over(&mut self, shard: &str, to: usize) -> Result<()> {
         let to = self.id(to)?;
         match self.operate(async |client| client.transfer_leader(shard, to).await) {
@@ -152,12 +153,12 @@ impl Cluster {
         }
     }
 
-    /// Starts a server. Its points do what they were told last.
+    /// Starts a server, with the fail points that were last configured.
     pub(crate) fn start(&mut self, server: usize) -> Result<()> {
         self.servers[server].start(&[])
     }
 
-    /// Waits until a node serves. For a router there is nothing to wait for: clients find out themselves.
+    /// Waits until a node is ready. Routers are not awaited, since clients retry.
     pub(crate) fn serves(&mut self, server: usize) -> Result<()> {
         let until = Instant::now() + PATIENCE;
         while server < NODES && !is_ready(server) {
@@ -171,17 +172,17 @@ impl Cluster {
     }
 }
 
-/// The number of a router among the servers.
+/// Returns a router's index among the servers.
 pub(crate) fn router(number: usize) -> usize {
     NODES + number
 }
 
-/// Whether a node says that it is ready.
+/// Whether a node reports that it is ready.
 pub(crate) fn is_ready(node: usize) -> bool {
     get(node, "/readyz").is_ok_and(|answer| answer.starts_with("HTTP/1.1 200"))
 }
 
-/// Shard to the newest entry that a node has applied and the entries of its record.
+/// Returns a node's applied index and audit log size, by shard.
 pub(crate) fn applied(node: usize) -> Result<BTreeMap<String, (u64, u64)>> {
     let mut replicas: BTreeMap<String, (u64, u64)> = BTreeMap::new();
     for line in get(node, "/metrics")?.lines() {

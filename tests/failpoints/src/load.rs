@@ -1,4 +1,4 @@
-//! People who talk all the time, and one who hears all of it. Each writes its history.
+//! The workload: senders that send continuously, and one subscriber to all rooms. Each writes its history.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -21,26 +21,27 @@ use crate::cluster::Cluster;
 
 const ROOMS: usize = 12;
 const SENDERS: usize = 12;
-/// Between an ack and the sender's next message, milliseconds.
+/// The pause between an ack and the sender's next message, in milliseconds.
 const PAUSE_MS: std::ops::Range<u64> = 5..40;
-/// The same while people are asked to be slow.
+/// The pause in slow mode.
 const SLOW: Duration = Duration::from_millis(300);
-/// How long a sender waits before it gives a try up, and tries again with the same id.
+/// How long a sender waits for its first attempt before it retries with the same request id. Later attempts wait
+/// longer.
 const IMPATIENCE: Duration = Duration::from_millis(400);
-/// One of so many messages is sent again after its ack.
+/// One in this many messages is sent again after its ack.
 const AGAIN: u32 = 8;
 
-/// What all senders share.
+/// The state that all senders share.
 #[derive(Debug, Default)]
 struct Tally {
     acked: Vec<AtomicU64>,
-    /// Tries that were given up, and whose outcome was learned later.
+    /// The number of sends that timed out, and whose outcome a retry resolved.
     resolved: AtomicU64,
     slow: AtomicBool,
     enough: AtomicBool,
 }
 
-/// Everybody at work.
+/// The running senders and subscriber.
 pub(crate) struct Load {
     rooms: Arc<Vec<String>>,
     tally: Arc<Tally>,
@@ -50,7 +51,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// Makes rooms, lets everybody in, and starts them.
+    /// Creates the rooms, adds the users and starts them.
     pub(crate) fn start(cluster: &Cluster, histories: &std::path::Path, seed: u64) -> Result<Self> {
         let runtime = &cluster.runtime;
         let people: Vec<String> =
@@ -75,10 +76,10 @@ impl Load {
         Ok(Self { rooms, tally, senders, follower, heads })
     }
 
-    /// Waits until every sender has got another message through, begun from now on.
+    /// Waits until every sender has an ack for a message that it began after this call.
     pub(crate) fn goes_on(&self, cluster: &Cluster) -> Result<()> {
         let counts = || self.tally.acked.iter().map(|acked| acked.load(Ordering::SeqCst));
-        // The next ack may be of what was begun before.
+        // The next ack may be for a message that was already in flight.
         let wanted: Vec<u64> = counts().map(|count| count + 2).collect();
         cluster.runtime.block_on(async {
             let until = Instant::now() + PATIENCE;
@@ -91,23 +92,23 @@ impl Load {
         })
     }
 
-    /// Has people talk slowly, so that few entries are made, or as before.
+    /// Switches slow mode, in which few entries are written, on or off.
     pub(crate) fn slow(&self, slow: bool) {
         self.tally.slow.store(slow, Ordering::SeqCst);
     }
 
-    /// Has a stranger join a room through a router, now or later.
+    /// Makes a new user join a room through a router, in the background.
     pub(crate) fn visit(&self, cluster: &Cluster, token: String, router: usize) {
         let rooms = self.rooms.clone();
         cluster.runtime.spawn(async move { Cluster::connect(token, router).await?.join(&rooms[0]).await });
     }
 
-    /// Tries that were given up, and whose outcome was learned by trying again with the same id.
+    /// Returns the number of sends that timed out, and were resolved by a retry with the same request id.
     pub(crate) fn resolved(&self) -> u64 {
         self.tally.resolved.load(Ordering::SeqCst)
     }
 
-    /// Ends it, once every outcome is known and everything is heard.
+    /// Stops the workload, once every outcome is known and the subscriber has received everything.
     pub(crate) fn finish(self, cluster: &Cluster) -> Result<()> {
         self.tally.enough.store(true, Ordering::SeqCst);
         let token = cluster.token("listener")?;
@@ -121,12 +122,12 @@ impl Load {
                 heads.push(client.history(room, 0, 0, 1).await?.head_seq);
             }
             self.heads.send_replace(Some(heads));
-            timeout(PATIENCE, self.follower).await.context("the listener does not hear all")??
+            timeout(PATIENCE, self.follower).await.context("the listener does not receive all messages")??
         })
     }
 }
 
-/// Makes rooms that everybody is in. The clients: the listener's, then the senders'.
+/// Creates the rooms and adds the users. Returns the rooms and the clients, with the subscriber's client first.
 async fn enter(listener: String, people: Vec<String>) -> Result<(Vec<String>, Vec<Client>)> {
     let owner = Cluster::connect(listener, 0).await?;
     let mut rooms = vec![];
@@ -175,7 +176,7 @@ impl Sender {
         self.history.finish()
     }
 
-    /// Sends until the outcome is known, with the same id.
+    /// Retries a send with the same request id until its outcome is known.
     async fn insist(&self, id: RequestId, text: &str) -> Result<Receipt> {
         let until = Instant::now() + PATIENCE;
         for tries in 0_u32.. {
@@ -185,10 +186,10 @@ impl Sender {
                     return Ok(receipt);
                 }
                 Err(ClientError::Unknown { .. }) if Instant::now() < until => {}
-                Err(error) => bail!("sender{} is told: {error}", self.number),
+                Err(error) => bail!("sender{} failed: {error}", self.number),
             }
         }
-        unreachable!("tries do not end by themselves")
+        unreachable!("the retry loop only ends by returning")
     }
 
     fn now(&self) -> u64 {
@@ -196,7 +197,7 @@ impl Sender {
     }
 }
 
-/// Follows all rooms until all of every room is heard. `heads`: their last seqs, once nothing more is sent.
+/// Follows all rooms to their ends. `heads` provides their last seqs once sending has stopped.
 async fn follow(
     client: Client,
     rooms: Arc<Vec<String>>,
@@ -234,7 +235,7 @@ async fn hear(
                 cursor = event.seq;
             }
             Some(Item::Followed { .. }) => {}
-            other => bail!("the listener hears {other:?} of room {room}"),
+            other => bail!("the listener received {other:?} in room {room}"),
         }
     }
 }

@@ -1,5 +1,5 @@
-//! `hansard-failpoints`: a cluster of real processes that are crashed, failed and delayed at each point of `hansard-failpoint`, one
-//! after the other, while people talk. See docs/contribute/testing.md.
+//! `hansard-failpoints` runs a cluster of real processes under load, and crashes, fails or delays them at each fail
+//! point of `hansard-failpoint` in turn. See docs/contribute/fail-points.md.
 
 mod args;
 mod check;
@@ -17,7 +17,7 @@ use std::time::Duration;
 use anyhow::Result;
 use clap::Parser;
 
-/// How long anything may take before the run fails: far beyond what is promised, so that no slow machine fails it.
+/// The timeout of every wait. It far exceeds the guaranteed times, so that a slow machine does not fail the run.
 const PATIENCE: Duration = Duration::from_secs(120);
 
 fn main() -> Result<ExitCode> {

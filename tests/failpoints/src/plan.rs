@@ -1,4 +1,4 @@
-//! Which points are fired, what they do, and how a process is brought to pass them.
+//! Lists the fail points to fire, their actions, and the scene that reaches each point.
 
 use anyhow::{Result, ensure};
 use clap::ValueEnum;
@@ -6,46 +6,46 @@ use hansard_failpoint::{Kind, Point};
 
 use crate::process::Order;
 
-/// How a process is brought to pass a point.
+/// A situation that makes a process reach a fail point.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Scene {
-    /// Three empty disks become a cluster.
+    /// Three empty nodes bootstrap a cluster.
     Founding,
     /// A node joins.
     Joining,
-    /// People talk.
+    /// Users send messages.
     Talk,
-    /// People talk, and the node leads one of their rooms.
+    /// Users send messages, and the node leads one of their rooms.
     Lead,
-    /// People are enrolled, and the node leads meta.
+    /// New users are enrolled, and the node leads `meta`.
     Enroll,
-    /// Leaderships are handed over.
+    /// Leaderships are transferred.
     HandOver,
-    /// Somebody joins a room, through the router.
+    /// A user joins a room through the router.
     Router,
-    /// A node starts whose process was killed.
+    /// A node starts after it was killed.
     Start,
-    /// It starts when the one before was killed as it began a segment.
+    /// A node starts after it was killed while beginning a log segment.
     Rotated,
-    /// It starts when the one before was killed while it gave segments up.
+    /// A node starts after it was killed while releasing log segments.
     Leftover,
-    /// It starts when the disk is nearly full.
+    /// A node starts with a nearly full disk.
     Full,
-    /// A node comes back to others that have purged what it lacks.
+    /// A node returns after the others have purged the entries that it lacks.
     Behind,
-    /// It starts with a whole snapshot that is not installed.
+    /// A node starts with a complete snapshot that is not installed yet.
     Resumed,
-    /// Such a node is sent another snapshot than it has.
+    /// Such a node receives a different snapshot from the one that it has.
     Replaced,
-    /// A node that lacks much is sent it.
+    /// A leader sends a snapshot to a node that is far behind.
     Ahead,
-    /// A leader comes back whose last entries nobody else has.
+    /// A former leader returns with entries that no other node has.
     Overruled,
     /// A replica moves away.
     Leaving,
 }
 
-/// How a process is brought to pass a point.
+/// Returns the scene that reaches a fail point.
 pub(crate) fn scene(point: Point) -> Scene {
     use Point::*;
     match point {
@@ -74,7 +74,7 @@ pub(crate) fn scene(point: Point) -> Scene {
     }
 }
 
-/// What can be done at a point.
+/// Returns the actions that a fail point supports.
 fn actions(point: Point) -> &'static [&'static str] {
     match point.kind() {
         Kind::Moment => &["crash"],
@@ -83,10 +83,10 @@ fn actions(point: Point) -> &'static [&'static str] {
     }
 }
 
-/// All orders there are; or those of the points and scenes that `only` names.
+/// Returns all triggers, or only those of the points and scenes that `only` names.
 ///
 /// # Errors
-/// There is no such point, and no such scene.
+/// Fails if a name is neither a point nor a scene.
 pub(crate) fn orders(only: &[String]) -> Result<Vec<Order>> {
     for name in only {
         let known = Point::ALL.iter().any(|point| is_named(*point, name));
@@ -101,7 +101,7 @@ fn is_named(point: Point, name: &str) -> bool {
     point.name() == name || Scene::from_str(name, false).is_ok_and(|scene| scene == self::scene(point))
 }
 
-/// Those of one scene, in the order of the points.
+/// Returns the triggers of one scene, in the order of their points.
 pub(crate) fn of(orders: &[Order], scene: Scene) -> Vec<Order> {
     orders.iter().filter(|order| self::scene(order.point) == scene).copied().collect()
 }
@@ -111,7 +111,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_kind_of_point_is_crashed_and_all_but_moments_something_else_too() {
+    fn moments_get_one_action_and_other_points_get_two() {
         let orders = orders(&[]).unwrap();
         for point in Point::ALL {
             let count = orders.iter().filter(|order| order.point == *point).count();

@@ -1,4 +1,4 @@
-//! A server of the program under test, and what its fail points are told.
+//! Runs a server process, and controls its fail points.
 
 use std::fmt;
 use std::fs::{self, File};
@@ -13,26 +13,26 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::PATIENCE;
 
-/// How often something is looked at that cannot be waited for.
+/// The interval at which conditions are polled.
 pub(crate) const GLANCE: Duration = Duration::from_millis(10);
 
-/// What a point is told to do, and when.
+/// An instruction for a fail point: which action to take, and on which pass.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Order {
     pub(crate) point: Point,
     /// `crash`, `error` or `delay`.
     pub(crate) action: &'static str,
-    /// How often it is passed before.
+    /// The number of passes to skip before firing.
     pub(crate) after: u32,
 }
 
 impl Order {
-    /// The line that the process reads.
+    /// Returns the line for the process's control file.
     fn line(&self) -> String {
         format!("{}={}*off->1*return({})\n", self.point.name(), self.after, self.action)
     }
 
-    /// What the process says when it obeys.
+    /// Returns the line that the process logs when the trigger fires.
     fn said(&self) -> String {
         format!("fail point {}: {}", self.point.name(), self.action)
     }
@@ -44,7 +44,7 @@ impl fmt::Display for Order {
     }
 }
 
-/// A server that can be started again and again. It ends when this is dropped.
+/// A restartable server process, killed on drop.
 #[derive(Debug)]
 pub(crate) struct Server {
     pub(crate) name: String,
@@ -52,12 +52,12 @@ pub(crate) struct Server {
     log: PathBuf,
     control: PathBuf,
     child: Option<Child>,
-    /// Where in the log it was told something last.
+    /// The length of the log when the triggers were last set.
     told_at: u64,
 }
 
 impl Server {
-    /// One that does not run yet: `hansard ROLE --config FILE`.
+    /// Prepares the command `hansard ROLE --config FILE`, without starting it.
     pub(crate) fn new(hansard: &Path, role: &str, config: &Path, directory: &Path, name: &str) -> Self {
         let text = |path: &Path| path.display().to_string();
         Self {
@@ -70,17 +70,17 @@ impl Server {
         }
     }
 
-    /// Tells its points what to do, from now on or from its next start on; nothing that it was told before counts any more.
+    /// Replaces all of the server's triggers, effective now or from its next start.
     pub(crate) fn tell(&mut self, orders: &[Order]) -> Result<()> {
         let fresh = self.control.with_extension("new");
         fs::write(&fresh, orders.iter().map(Order::line).collect::<String>())?;
-        // Before it is told: it may obey at once.
+        // Record the position first, because a trigger may fire immediately.
         self.told_at = fs::metadata(&self.log).map_or(0, |log| log.len());
-        // In one step: half a line would be another one.
+        // Replace the file atomically, since a partly written line would have a different meaning.
         Ok(fs::rename(&fresh, &self.control)?)
     }
 
-    /// Starts it, with `environment` beside its own.
+    /// Starts the process with additional environment variables.
     pub(crate) fn start(&mut self, environment: &[(&str, &str)]) -> Result<()> {
         ensure!(self.child.is_none(), "{} runs", self.name);
         let log = File::options().create(true).append(true).open(&self.log)?;
@@ -91,13 +91,13 @@ impl Server {
         Ok(())
     }
 
-    /// How it has ended, if it has.
+    /// Returns the exit status, if the process has exited.
     pub(crate) fn status(&mut self) -> Result<Option<ExitStatus>> {
         let child = self.child.as_mut().with_context(|| format!("{} was not started", self.name))?;
         Ok(child.try_wait()?)
     }
 
-    /// Waits until it has ended by itself; it can be started again then.
+    /// Waits until the process exits. It can then be started again.
     pub(crate) fn wait(&mut self) -> Result<ExitStatus> {
         let until = Instant::now() + PATIENCE;
         loop {
@@ -105,20 +105,19 @@ impl Server {
                 self.child = None;
                 return Ok(status);
             }
-            ensure!(Instant::now() < until, "{} does not end; it said:\n{}", self.name, self.last_words());
+            ensure!(Instant::now() < until, "{} does not exit; its log ends with:\n{}", self.name, self.last_words());
             std::thread::sleep(GLANCE);
         }
     }
 
-    /// Ends it in order.
+    /// Stops the process gracefully.
     pub(crate) fn stop(&mut self) -> Result<()> {
         self.signal(Signal::TERM)?;
         let status = self.wait()?;
-        ensure!(status.success(), "{} ended with {status}; it said:\n{}", self.name, self.last_words());
+        ensure!(status.success(), "{} exited with {status}; its log ends with:\n{}", self.name, self.last_words());
         Ok(())
     }
 
-    /// Kills it.
     pub(crate) fn kill(&mut self) -> Result<()> {
         self.signal(Signal::KILL)?;
         self.wait().map(drop)
@@ -130,7 +129,7 @@ impl Server {
         Ok(kill_process(pid, signal)?)
     }
 
-    /// Whether it has obeyed.
+    /// Whether a trigger has fired since the triggers were last set.
     pub(crate) fn obeyed(&self, order: &Order) -> Result<bool> {
         let mut said = Vec::new();
         let mut log = File::open(&self.log)?;
@@ -139,9 +138,9 @@ impl Server {
         Ok(String::from_utf8_lossy(&said).lines().any(|line| line == order.said()))
     }
 
-    /// The same of one that must not end before.
+    /// Like [`Self::fired`], but fails if the process exited before the trigger fired.
     pub(crate) fn has_obeyed(&mut self, order: &Order) -> Result<bool> {
-        // In this order: what it said last it said before it ended.
+        // Read the status first, so that the log is complete if the process has exited.
         let status = self.status()?;
         let obeyed = self.obeyed(order)?;
         if let Some(status) = status.filter(|_| !obeyed) {
@@ -150,7 +149,7 @@ impl Server {
         Ok(obeyed)
     }
 
-    /// The last lines that it said.
+    /// Returns the last lines of the log.
     pub(crate) fn last_words(&self) -> String {
         let text = fs::read(&self.log).unwrap_or_default();
         let text = String::from_utf8_lossy(&text);
@@ -162,7 +161,7 @@ impl Server {
 impl Drop for Server {
     fn drop(&mut self) {
         if let Some(child) = &mut self.child {
-            // It has ended already, if this fails.
+            // This fails only if the process has already exited.
             let _ = child.kill();
             let _ = child.wait();
         }

@@ -1,4 +1,4 @@
-//! Orders that servers obey while people talk.
+//! Fires the triggers that a server reaches under normal load.
 
 use std::os::unix::process::ExitStatusExt;
 use std::time::{Duration, Instant};
@@ -15,15 +15,15 @@ use crate::plan::{self, Scene};
 use crate::process::{GLANCE, Order};
 use crate::run::Run;
 
-/// Between two prods: what one does takes about as long.
+/// The interval between two prods. The effect of a prod takes about as long.
 const PROD: Duration = Duration::from_millis(300);
-/// Points that are passed all the time are let go by up to so many times.
+/// The upper bound on the passes that are skipped at a frequently passed point.
 const AFTER: u32 = 4;
-/// `SIGABRT`: how a process ends itself.
+/// `SIGABRT`, with which a process aborts.
 const ABORT: i32 = 6;
 
 impl Run {
-    /// Has a server obey, and sees that the promises hold that can be seen at once: it starts again, and people go on.
+    /// Fires a trigger on a random server, and checks that the server restarts and that messages are acked again.
     pub(crate) fn round(&mut self, scene: Scene, order: Order) -> Result<()> {
         let server = match scene {
             Scene::Router => router(self.dice.random_range(0..ROUTERS)),
@@ -42,7 +42,7 @@ impl Run {
         self.enrolled_once()
     }
 
-    /// Waits until a server obeys, and does what makes it pass there.
+    /// Waits until a trigger fires, and prods the server towards its fail point meanwhile.
     pub(crate) fn obeys(&mut self, server: usize, order: &Order, scene: Scene) -> Result<()> {
         let until = Instant::now() + PATIENCE;
         let mut prodded = Instant::now();
@@ -50,10 +50,10 @@ impl Run {
             if self.cluster.servers[server].has_obeyed(order)? {
                 break;
             }
-            ensure!(Instant::now() < until, "{} does not come to {order}", self.cluster.servers[server].name);
+            ensure!(Instant::now() < until, "{} does not reach {order}", self.cluster.servers[server].name);
             if count == 0 || prodded.elapsed() > PROD {
                 match self.prod(server, scene) {
-                    // Whoever has obeyed meanwhile may be missing to a quorum, and is started again once that is seen.
+                    // The trigger may have fired and broken a quorum. The server is restarted once that is noticed.
                     Err(error) if error.downcast_ref::<ClientError>().is_some() => {}
                     done => done?,
                 }
@@ -75,7 +75,7 @@ impl Run {
                 self.strangers.push((stranger, enrolled));
                 Ok(())
             }
-            // After a crash everybody may be at the other one, and stay there.
+            // After a crash, all clients may have moved to the other router and stay there.
             Scene::Router => {
                 let stranger = self.cluster.token(&format!("stranger{}", self.dice.random::<u64>()))?;
                 if let Some(load) = &self.load {
@@ -97,7 +97,8 @@ impl Run {
         }
     }
 
-    /// Whoever came while a node that enrolls people obeyed has one id: the other router, which has to ask, is told the same.
+    /// Checks that each user who enrolled while the trigger fired has a single id. The other router has no cached id,
+    /// and must get the same one.
     fn enrolled_once(&mut self) -> Result<()> {
         for (token, enrolled) in self.strangers.drain(..) {
             let (first, again) = self.cluster.runtime.block_on(async {
@@ -109,8 +110,8 @@ impl Run {
         Ok(())
     }
 
-    /// Gives a node the lead of one more shard of this kind, if another leads any that it votes in: chance may have left those that it
-    /// leads already without a room.
+    /// Makes a node the leader of one more shard that matches `kind`, if it votes in any that another node leads. The
+    /// shards that it already leads may have no rooms.
     fn have_lead(&mut self, node: usize, kind: impl Fn(&str) -> bool) -> Result<()> {
         let places = self.cluster.places()?;
         let may_lead = |place: &&Place| kind(&place.name) && place.voters.contains(&node) && place.leader != Some(node);
@@ -121,14 +122,14 @@ impl Run {
         }
     }
 
-    /// What must follow once a server has obeyed.
+    /// Checks the expected consequences of a fired trigger, and restarts the server.
     fn aftermath(&mut self, server: usize, order: &Order) -> Result<()> {
         match (order.action, order.point.kind()) {
             ("crash", _) => self.aborts(server)?,
             ("error", Kind::Step) => self.aborts(server)?,
             ("error", Kind::Reserve) => {
                 self.goes_on()?;
-                // Goes on without, or ends where nothing else is left.
+                // The server continues without the reserve, or exits if it has no alternative.
                 if self.cluster.servers[server].status()?.is_none() {
                     return Ok(());
                 }
@@ -151,7 +152,7 @@ impl Run {
         self.back(server)
     }
 
-    /// Has a node that is down obey one of the orders for starts that are left, if any is.
+    /// Fires one of the remaining startup triggers, if any, on a stopped node.
     fn stumble(&mut self, node: usize) -> Result<()> {
         match self.starts.pop() {
             Some(order) => self.obeys_at_start(node, &order),
@@ -159,7 +160,7 @@ impl Run {
         }
     }
 
-    /// Fires what is left of the orders for starts: there were fewer crashes than such orders.
+    /// Fires the startup triggers that remain because there were too few crashes.
     pub(crate) fn starts(&mut self) -> Result<()> {
         while !self.starts.is_empty() {
             let node = self.dice.random_range(0..FOUNDERS);
@@ -170,7 +171,7 @@ impl Run {
         Ok(())
     }
 
-    /// It ends itself.
+    /// Waits for a server to abort.
     pub(crate) fn aborts(&mut self, server: usize) -> Result<()> {
         let status = self.cluster.servers[server].wait()?;
         let server = &self.cluster.servers[server];
@@ -178,18 +179,18 @@ impl Run {
         Ok(())
     }
 
-    /// Starts a server that is down, and waits until it has obeyed and ended: crashed, or refusing to start.
+    /// Starts a stopped server, and waits until the trigger has fired and the process has crashed or refused to start.
     pub(crate) fn obeys_at_start(&mut self, server: usize, order: &Order) -> Result<()> {
         let full = plan::scene(order.point) == Scene::Full;
         self.cluster.servers[server].tell(&[*order])?;
         self.cluster.servers[server].start(if full { &[("FAILPOINTS_FULL_DISK", "1")] } else { &[] })?;
         self.obeys(server, order, Scene::Start)?;
         let status = self.cluster.servers[server].wait()?;
-        ensure!(!status.success(), "{} ended well after {order}", self.cluster.servers[server].name);
+        ensure!(!status.success(), "{} exited successfully after {order}", self.cluster.servers[server].name);
         Ok(())
     }
 
-    /// Starts a server, and waits until it serves and everybody is served.
+    /// Starts a server without triggers, and waits until it is ready and all senders make progress.
     pub(crate) fn back(&mut self, server: usize) -> Result<()> {
         self.cluster.servers[server].tell(&[])?;
         self.cluster.start(server)?;

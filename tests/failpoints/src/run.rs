@@ -1,4 +1,4 @@
-//! A run, from empty disks to the verdict.
+//! Drives a run from empty disks to the verdict.
 
 use std::process::ExitCode;
 use std::time::Instant;
@@ -18,26 +18,26 @@ use crate::load::Load;
 use crate::plan::{self, Scene};
 use crate::process::Order;
 
-/// What a run has and has done.
+/// The state and progress of a run.
 pub(crate) struct Run {
     pub(crate) cluster: Cluster,
-    /// Nobody talks before the cluster is founded.
+    /// Set once the cluster is bootstrapped.
     pub(crate) load: Option<Load>,
     pub(crate) orders: Vec<Order>,
-    /// Those for the start of a node that was killed or has crashed, of which none has obeyed yet.
+    /// The triggers for a restart after a kill or crash that have not fired yet.
     pub(crate) starts: Vec<Order>,
     pub(crate) dice: StdRng,
-    /// Tokens of people who have just come for the first time, and what becomes of them.
+    /// The tokens of new users, and the tasks that connect them for the first time.
     pub(crate) strangers: Vec<(String, JoinHandle<Result<Client, ClientError>>)>,
-    /// The replica that moved away from the joiner is gone.
+    /// Whether the joiner has removed the replica that moved away from it.
     pub(crate) left: bool,
     start: Instant,
     fired: usize,
-    /// No point was left out.
+    /// Whether the run covers all fail points.
     whole: bool,
 }
 
-/// Runs, and prints the verdict.
+/// Performs a run, and prints the verdict.
 pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let directory = tempfile::Builder::new().prefix("hansard-failpoints").tempdir()?;
     let cluster = Cluster::make(&args.hansard, directory.path())?;
@@ -61,7 +61,7 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     println!("failpoints: seed {}, {} orders", args.seed, run.orders.len());
     let ended = run.all(args);
     if ended.is_err() {
-        println!("what the processes said is kept in {}", directory.keep().display());
+        println!("the processes' logs are kept in {}", directory.keep().display());
     }
     let (checked, resolved) = ended?;
     Ok(run.verdict(&checked, resolved))
@@ -77,20 +77,21 @@ impl Run {
         let histories = self.cluster.directory.join("histories");
         std::fs::create_dir(&histories)?;
         self.load = Some(Load::start(&self.cluster, &histories, args.seed)?);
-        self.say("the cluster is founded, and people talk");
+        self.say("the cluster is bootstrapped, and the load is running");
         self.join()?;
         self.rounds()?;
-        // The joiner crashes in its own time, and may lead what a node that is behind takes over: so it goes first.
+        // The joiner crashes at an unpredictable time, and may lead a shard that the lagging node needs, so handle it
+        // first.
         self.leave()?;
         self.behind()?;
         self.overruled()?;
-        let load = self.load.take().expect("people talk");
+        let load = self.load.take().expect("the load is running");
         let resolved = load.resolved();
         load.finish(&self.cluster)?;
         Ok((check::check(&mut self.cluster, &args.chaos, &histories)?, resolved))
     }
 
-    /// One order after the other, of those that need nothing but people who talk.
+    /// Fires, in random order, the triggers that need only the normal load.
     fn rounds(&mut self) -> Result<()> {
         let of = |scene| plan::of(&self.orders, scene);
         let scenes = [Scene::Talk, Scene::Lead, Scene::Enroll, Scene::HandOver, Scene::Router, Scene::Full];
@@ -104,24 +105,24 @@ impl Run {
         self.starts()
     }
 
-    /// Says what happened.
+    /// Prints a timestamped line.
     pub(crate) fn say(&self, what: &str) {
         println!("{:7.2} {what}", self.start.elapsed().as_secs_f64());
     }
 
-    /// An order was obeyed.
+    /// Counts and prints a fired trigger.
     pub(crate) fn note(&mut self, server: usize, order: &Order) {
         self.fired += 1;
         let name = &self.cluster.servers[server].name;
         self.say(&format!("{name}: {} at {}, passed {} times before", order.action, order.point.name(), order.after));
     }
 
-    /// Waits until messages in every room go through that were begun from now on.
+    /// Waits until every room has acked a message that began after this call.
     pub(crate) fn goes_on(&self) -> Result<()> {
         self.load.as_ref().map_or(Ok(()), |load| load.goes_on(&self.cluster))
     }
 
-    /// The joiner is crashed when its time comes, whatever else goes on.
+    /// Handles the joiner's crash, which can happen during any other round.
     fn look_after_joiner(&mut self) -> Result<()> {
         if self.cluster.servers[JOINER].status()?.is_some() { self.leave() } else { Ok(()) }
     }
@@ -143,7 +144,7 @@ impl Run {
             of(Violation::Reordered),
             of(Violation::Phantom),
         );
-        // A few points may have let everybody have an answer at once; all of them do not.
+        // A run of a few points may resolve every send at once, but a full run must include retries.
         let asked_again = resolved > 0 || !self.whole;
         let passed =
             self.fired == self.orders.len() && checked.report.total() == 0 && checked.unknown == 0 && asked_again;

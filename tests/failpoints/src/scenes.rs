@@ -1,4 +1,5 @@
-//! Orders that take more than people who talk: a founding, a join, a node that was away, a leader that is overruled.
+//! The scenes that need more than normal load: bootstrap, a join, a lagging node, and a leader whose entries are
+//! overwritten.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -15,22 +16,24 @@ use crate::plan::{self, Scene};
 use crate::process::{GLANCE, Order};
 use crate::run::Run;
 
-/// Entries after which a node that was away finds none that it lacks: snapshots are taken every 100.
+/// The number of entries after which the log no longer has those that a stopped node lacks. Snapshots are taken every
+/// 100 entries.
 const BEHIND: u64 = 230;
-/// So many entries of its record more, and people talk in a shard: a person who is let in, or a refusal, leaves one or two in a quiet one.
+/// A shard has senders if its audit log grows by this many entries. A join or a refusal adds one or two to an idle
+/// shard.
 const TALK: u64 = 10;
-/// How long a leader that has lost all others goes on taking messages that nobody else will have.
+/// How long a leader that has lost its followers keeps accepting messages that no other node will have.
 const ALONE: Duration = Duration::from_millis(300);
-/// How long a leadership takes to be handed over, and more.
+/// More than the time that a leadership transfer takes.
 const HANDING: Duration = Duration::from_secs(1);
-/// Longer than a replica is kept that has moved away, after which another is moved: the first one may have been moved back. Sooner would
-/// do that itself, as there may be only one that can be moved, here and away again.
+/// The wait before another replica is moved, in case the first was moved back. It exceeds the time for which a moved
+/// replica is kept, because there may be only one movable replica, which an earlier move would bring back.
 const AGAIN: Duration = Duration::from_secs(90);
-/// So long that another one can have gone too.
+/// Long enough for a second replica to be moved and removed.
 const KEPT: Duration = Duration::from_secs(240);
 
 impl Run {
-    /// Three empty disks become a cluster, although every process crashes wherever one can on the way.
+    /// Bootstraps a cluster from three empty disks, while the nodes crash at every fail point on the way.
     pub(crate) fn found(&mut self) -> Result<()> {
         let mut left = plan::of(&self.orders, Scene::Founding);
         let mut told: [Vec<Order>; FOUNDERS] = Default::default();
@@ -39,7 +42,7 @@ impl Run {
         }
         let until = Instant::now() + PATIENCE;
         while !left.is_empty() || !(0..FOUNDERS).all(is_ready) {
-            ensure!(Instant::now() < until, "no cluster is founded; not obeyed: {left:?}");
+            ensure!(Instant::now() < until, "the cluster is not bootstrapped; not fired: {left:?}");
             for (node, told) in told.iter_mut().enumerate() {
                 let ended = self.cluster.servers[node].status()?.is_some();
                 for order in told.iter() {
@@ -56,7 +59,7 @@ impl Run {
             }
             std::thread::sleep(GLANCE);
         }
-        // Lives are noted every few seconds, and a process obeys for a moment after an order is taken back.
+        // Incarnations are recorded every few seconds, and a trigger can still fire shortly after it is withdrawn.
         let is_due = |order: &Order| order.point == Point::LifeNoted && order.action == "crash";
         for (node, told) in told.iter().enumerate() {
             self.cluster.servers[node].tell(&[])?;
@@ -68,7 +71,7 @@ impl Run {
         (0..FOUNDERS).try_for_each(|node| self.cluster.serves(node))
     }
 
-    /// Starts a node with the first order that is left of each point.
+    /// Starts a node with the first remaining trigger of each point.
     fn start_armed(&mut self, node: usize, left: &[Order]) -> Result<Vec<Order>> {
         let mut orders: Vec<Order> = left.to_vec();
         orders.dedup_by_key(|order| order.point);
@@ -77,7 +80,7 @@ impl Run {
         Ok(orders)
     }
 
-    /// A fourth node joins, crashes on the way, and gets its share; then one of its replicas moves away again.
+    /// A fourth node joins, crashes on the way, and receives replicas. One of them is then moved away again.
     pub(crate) fn join(&mut self) -> Result<()> {
         self.cluster.servers[JOINER].tell(&[])?;
         for order in plan::of(&self.orders, Scene::Joining) {
@@ -99,10 +102,10 @@ impl Run {
         self.goes_on()
     }
 
-    /// Moves a replica from the joiner to a node that has fewer, so that placement leaves it there; where nobody has, first one to the
-    /// joiner from a node that has more. Whether one was moved away.
+    /// Moves a replica from the joiner to a node that has fewer, so that placement leaves it there. If no node has
+    /// fewer, moves one to the joiner from a node that has more. Returns whether a replica was moved away.
     fn move_one_away(&mut self) -> Result<bool> {
-        // Meta sees to its own voters, and placement evens out the others.
+        // `meta` manages its own voters, and placement balances the other shards.
         let mut places = self.cluster.places()?;
         places.retain(|place| place.name != "meta");
         let has = |node| places.iter().filter(|place| place.voters.contains(&node)).count();
@@ -122,12 +125,12 @@ impl Run {
         self.move_replica(&place.id, from, to).map(|taken| taken && from == JOINER)
     }
 
-    /// Whether that was taken.
+    /// Requests a move, and returns whether it was accepted.
     fn move_replica(&mut self, shard: &str, from: usize, to: usize) -> Result<bool> {
         let (from, to) = (self.cluster.id(from)?, self.cluster.id(to)?);
         match self.cluster.operate(async |client| client.move_replica(shard, from, to).await) {
             Ok(_) => Ok(true),
-            // Another move is under way, or takes its time.
+            // Another move is in progress, or this one is slow.
             Err(error)
                 if matches!(error.downcast_ref(), Some(ClientError::Refused(_) | ClientError::Unknown { .. })) =>
             {
@@ -137,7 +140,8 @@ impl Run {
         }
     }
 
-    /// The replica that moved away is removed, with a crash wherever one can be. Nothing is left to do the second time.
+    /// Waits for the joiner to remove the replica that moved away, with a crash at every fail point. A second call does
+    /// nothing.
     pub(crate) fn leave(&mut self) -> Result<()> {
         let leaving = plan::of(&self.orders, Scene::Leaving);
         let Some(first) = leaving.first().filter(|_| !self.left) else { return Ok(()) };
@@ -159,12 +163,12 @@ impl Run {
         self.back(JOINER)
     }
 
-    /// A node comes back and must take snapshots, with a crash wherever one can be; then its leader crashes while it sends one.
+    /// A lagging node installs snapshots, with a crash at every fail point. Then its leader crashes while sending one.
     pub(crate) fn behind(&mut self) -> Result<()> {
         let node = self.dice.random_range(0..FOUNDERS);
         let mut down = false;
         for order in plan::of(&self.orders, Scene::Behind) {
-            // One that has crashed lacks as much as before, of all shards but one.
+            // A node that crashed is still as far behind in all shards but one.
             self.on_return(node, down, order, |_| Ok(node))?;
             self.note(node, &order);
             down = order.action == "crash";
@@ -187,14 +191,14 @@ impl Run {
         self.goes_on()
     }
 
-    /// A node that crashed with a whole snapshot beside its rows goes on with it, and crashes again; then the others have forgotten
-    /// it, and send another one. `switch`: the order by which it crashed.
+    /// A node that crashed with a complete but uninstalled snapshot resumes it, and crashes again. The other nodes then
+    /// restart, and send a different snapshot. `switch` is the trigger of the first crash.
     fn resumed(&mut self, node: usize, switch: Order) -> Result<()> {
         for order in plan::of(&self.orders, Scene::Resumed) {
             let until = Instant::now() + PATIENCE;
-            // Only the leader that began a snapshot goes on with it, and leaderships are handed over meanwhile.
+            // Only the leader that began a snapshot resumes it, and leadership may have moved meanwhile.
             while !self.start_until_obeyed(node, node, &order)? {
-                ensure!(Instant::now() < until, "node{node} goes on with no snapshot");
+                ensure!(Instant::now() < until, "node{node} resumes no snapshot");
                 self.on_return(node, false, switch, |_| Ok(node))?;
                 self.aborts(node)?;
             }
@@ -214,8 +218,8 @@ impl Run {
         replaced.iter().try_for_each(|order| self.obeys_at_start(node, order))
     }
 
-    /// Has a node come back to others that have purged what it lacks until the one that `who` names then obeys. `lacks`: it is
-    /// down and lacks something.
+    /// Repeatedly restarts a node that lags behind the others' logs, until the trigger fires on the node that `target`
+    /// chooses. Returns that node. `lacks` means that the node is already stopped and lagging.
     fn on_return(
         &mut self,
         node: usize,
@@ -231,7 +235,8 @@ impl Run {
             if self.start_until_obeyed(node, who, &order)? {
                 return Ok(who);
             }
-            // The next try may choose another one, and this one would crash later. It may do so before it reads that it shall not.
+            // The next attempt may choose another node, and this one could then crash late, before it reads that its
+            // trigger is withdrawn.
             if who != node {
                 self.cluster.servers[who].kill()?;
                 self.back(who)?;
@@ -239,8 +244,8 @@ impl Run {
         }
     }
 
-    /// Kills a node, and waits until the others have purged what it will lack, of all shards in which anybody talks: chance may have
-    /// left some without a room.
+    /// Kills a node, and waits until the others have purged entries that it lacks in every shard with senders. Some
+    /// shards may have no rooms.
     fn fall_behind(&mut self, node: usize) -> Result<()> {
         self.cluster.servers[node].kill()?;
         let before = newest(node)?;
@@ -260,17 +265,17 @@ impl Run {
         }
     }
 
-    /// Gives `who` an order, and starts `node`. Waits until the one obeys, or the other has all that the others have and nothing to take
-    /// any more; whether it was the first.
+    /// Arms `target` with a trigger, and starts `node`. Returns `true` when the trigger fires, or `false` if `node`
+    /// catches up first.
     fn start_until_obeyed(&mut self, node: usize, who: usize, order: &Order) -> Result<bool> {
-        // Before the order is given: who has obeyed can't be asked any more.
+        // Read this before arming, because a node that has crashed cannot be queried.
         let wanted = newest(node)?;
         self.cluster.servers[node].tell(&[])?;
         self.cluster.servers[who].tell(&[*order])?;
         self.cluster.start(node)?;
         let until = Instant::now() + PATIENCE;
         loop {
-            // One that has only just started tells of no replicas yet.
+            // A node that has just started reports no replicas yet.
             let caught_up = is_ready(node)
                 && applied(node).is_ok_and(|replicas| {
                     replicas
@@ -283,20 +288,21 @@ impl Run {
             if caught_up {
                 return Ok(false);
             }
-            ensure!(Instant::now() < until, "{} does not come to {order}", self.cluster.servers[who].name);
+            ensure!(Instant::now() < until, "{} does not reach {order}", self.cluster.servers[who].name);
             std::thread::sleep(GLANCE);
         }
     }
 
-    /// A founder that leads a shard in which `node` votes; another one the next time, as chance may have left that shard without a room.
+    /// Returns an initial node that leads a shard in which `node` votes. The choice is random, because a shard may have
+    /// no rooms.
     fn leader_over(&mut self, node: usize) -> Result<usize> {
         let places = self.cluster.places()?;
         let led = places.iter().filter(|place| place.name != "meta" && place.voters.contains(&node));
         let leaders = led.filter_map(|place| place.leader).filter(|leader| *leader != node && *leader < FOUNDERS);
-        leaders.choose(&mut self.dice).context("nobody leads what the node votes in")
+        leaders.choose(&mut self.dice).context("no initial node leads a shard in which the node votes")
     }
 
-    /// A leader takes entries that nobody else gets, and comes back to others that have gone on without it.
+    /// A leader appends entries that no other node receives, and returns after the others have continued without it.
     pub(crate) fn overruled(&mut self) -> Result<()> {
         let node = self.dice.random_range(0..FOUNDERS);
         for order in plan::of(&self.orders, Scene::Overruled) {
@@ -310,7 +316,7 @@ impl Run {
                     break;
                 }
                 self.cluster.servers[node].tell(&[])?;
-                ensure!(Instant::now() < until, "nothing that node{node} takes alone is overruled");
+                ensure!(Instant::now() < until, "no unreplicated entry of node{node} is overwritten");
             }
             self.note(node, &order);
             self.aborts(node)?;
@@ -325,8 +331,8 @@ impl Run {
         }
     }
 
-    /// Has a node lead half of the shards of rooms that it votes in, or more: who comes back leads none for a while, and then takes
-    /// no entry alone. Not all of them: a replica may be on its way elsewhere.
+    /// Makes a node the leader of at least half of the room shards in which it votes. A restarted node leads none for a
+    /// while, and so would append nothing. It cannot wait for all shards, because a replica may be moving away.
     fn leads_many(&mut self, node: usize) -> Result<()> {
         let until = Instant::now() + PATIENCE;
         loop {
@@ -342,7 +348,7 @@ impl Run {
         }
     }
 
-    /// Kills all nodes but one, then that one, and has the others go on without it.
+    /// Kills all other nodes, then `node`, and lets the others continue without it.
     fn leave_alone(&mut self, node: usize) -> Result<()> {
         let others: Vec<usize> = (0..NODES).filter(|other| *other != node).collect();
         for other in &others {
@@ -350,7 +356,8 @@ impl Run {
         }
         std::thread::sleep(ALONE);
         self.cluster.servers[node].kill()?;
-        // Few entries: the others must not have purged where they and the node part, or it is sent a snapshot.
+        // Write few entries. If the others purged the point where the logs diverge, the node would get a snapshot
+        // instead.
         self.slow(true);
         for other in &others {
             self.cluster.servers[*other].tell(&[])?;
@@ -361,7 +368,7 @@ impl Run {
     }
 }
 
-/// Shard to the newest entry that any node but one has applied, and the entries of its record.
+/// Returns the highest applied index and audit log size of each shard among all nodes other than `except`.
 fn newest(but: usize) -> Result<BTreeMap<String, (u64, u64)>> {
     let mut newest = BTreeMap::new();
     for node in (0..NODES).filter(|node| *node != but) {
@@ -373,13 +380,13 @@ fn newest(but: usize) -> Result<BTreeMap<String, (u64, u64)>> {
     Ok(newest)
 }
 
-/// What a node has applied. On a busy machine it may not answer in time at once.
+/// Like [`applied`], but retries, because a node on a busy machine may respond late.
 fn applied_at_last(node: usize) -> Result<BTreeMap<String, (u64, u64)>> {
     let until = Instant::now() + PATIENCE;
     loop {
         match applied(node) {
             Err(_) if Instant::now() < until => std::thread::sleep(GLANCE * 10),
-            answer => return answer.with_context(|| format!("node{node} does not say what it has applied")),
+            answer => return answer.with_context(|| format!("node{node} does not report its applied indexes")),
         }
     }
 }
