@@ -8,7 +8,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { preview } from 'vite';
 import type { EventJson } from '../../src/shared/messages.ts';
-import { type Router, startRouter, startSignInRouter } from './company.ts';
+import { type Router, startRouter, startSignInRouter } from './routers.ts';
 
 const TIMEOUT_MS = 30_000;
 const RETRY_MS = 500;

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { accessibilityViolations } from '../access.ts';
+import { accessibilityViolations } from '../accessibility.ts';
 import type { Cluster } from '../cluster.ts';
 import { type People, PHONE, waitForMessage } from '../people.ts';
 import { button, roomLink } from '../sidebar.ts';

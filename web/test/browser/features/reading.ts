@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { accessibilityViolations } from '../access.ts';
+import { accessibilityViolations } from '../accessibility.ts';
 import type { Cluster } from '../cluster.ts';
 import { composer, type People, PHONE, waitForMessage } from '../people.ts';
 import { button } from '../sidebar.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { accessibilityViolations } from '../access.ts';
+import { accessibilityViolations } from '../accessibility.ts';
 import type { Cluster } from '../cluster.ts';
 import { type People, PHONE } from '../people.ts';
 import { button } from '../sidebar.ts';

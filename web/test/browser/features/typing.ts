@@ -1,7 +1,7 @@
 // Shortcuts that users type from habit: @ with a first name, # with a room name, and slash commands.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { accessibilityViolations } from '../access.ts';
+import { accessibilityViolations } from '../accessibility.ts';
 import type { Cluster } from '../cluster.ts';
 import { composer, type People, sendMessage, waitForMessage } from '../people.ts';
 import { button } from '../sidebar.ts';

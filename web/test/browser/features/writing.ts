@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
-import { accessibilityViolations } from '../access.ts';
+import { accessibilityViolations } from '../accessibility.ts';
 import type { Cluster } from '../cluster.ts';
 import { composer, type People, PHONE, sendMessage, waitForMessage, waitUntilStored } from '../people.ts';
 import { tapMenuItem } from '../touch.ts';
