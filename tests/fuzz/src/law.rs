@@ -1,4 +1,5 @@
-//! The laws that most targets keep. A reader is given as a function that reads bytes and writes what it read.
+//! The properties that most targets check. Each takes the parser as a `round_trip` function, which decodes and
+//! re-encodes.
 
 use std::fmt::Display;
 
@@ -6,12 +7,12 @@ use data_encoding::HEXLOWER;
 
 use crate::target::{Seen, Verdict};
 
-/// An error's text may be so long, and show the input once, each byte of it escaped as `\u{1b}` or the like.
+/// The maximum length of an error message, excluding one copy of the input with each byte escaped like `\u{1b}`.
 const ERROR_BYTES: usize = 512;
 const ESCAPED: usize = 6;
 
-/// Every value has one form: what is read is written back byte by byte, and is nothing without its last byte or with
-/// one more.
+/// Checks that each value has exactly one encoding: accepted input re-encodes to the same bytes, and is refused without
+/// its last byte or with an extra byte.
 pub(crate) fn canonical<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Result<Vec<u8>, E>) -> Verdict {
     let seen = one_form(input, &again)?;
     if seen == Seen::Taken {
@@ -27,7 +28,7 @@ pub(crate) fn canonical<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Resul
     Ok(seen)
 }
 
-/// As [`canonical`], for formats that go on to the end of their input whatever that is.
+/// Like [`canonical`], for formats that extend to the end of their input, whatever its length.
 pub(crate) fn one_form<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Result<Vec<u8>, E>) -> Verdict {
     match again(input) {
         Err(error) => refused(input, &error),
@@ -36,7 +37,7 @@ pub(crate) fn one_form<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Result
     }
 }
 
-/// What is read has many forms, of which the writer knows one: that is read, and written as it is.
+/// For formats with several encodings per value. Checks that the encoder's output is accepted and re-encodes unchanged.
 pub(crate) fn settles<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Result<Vec<u8>, E>) -> Verdict {
     let written = match again(input) {
         Err(error) => return refused(input, &error),
@@ -51,7 +52,7 @@ pub(crate) fn settles<E: Display>(input: &[u8], again: impl Fn(&[u8]) -> Result<
     }
 }
 
-/// The input was refused, by an error of bounded length.
+/// Checks that the error of a refused input is neither empty nor too long.
 pub(crate) fn refused(input: &[u8], error: &dyn Display) -> Verdict {
     let text = error.to_string();
     if text.is_empty() || text.len() > ERROR_BYTES + ESCAPED * input.len() {
@@ -60,7 +61,7 @@ pub(crate) fn refused(input: &[u8], error: &dyn Display) -> Verdict {
     Ok(Seen::Refused)
 }
 
-/// Fails with what is wrong unless it holds.
+/// Fails with the message from `describe` unless `holds` is true.
 pub(crate) fn demand(holds: bool, wrong: impl FnOnce() -> String) -> Result<(), String> {
     if holds { Ok(()) } else { Err(wrong()) }
 }

@@ -1,9 +1,8 @@
-//! Feeds every reader of bytes from outside a process with inputs that are nearly right: valid ones, mutated by what knows
-//! their structure. Each reader is a [`Target`] with a law that is more than "does not panic": what is read is written back
-//! as it was, or the same from then on; what is refused is refused by a typed error; and neither takes more memory than
-//! the input warrants.
+//! Fuzzes every parser of external input with structure-aware mutations of valid inputs. Each parser is a [`Target`]
+//! with a property beyond not panicking: accepted input re-encodes to the same or to a stable form, refused input gives
+//! a typed error, and memory use is proportional to the input.
 //!
-//! An input is drawn from a seed, the target's name and a number, and from nothing else: the same three give the same bytes.
+//! An input depends only on the seed, the target's name and the input's number, so it can always be reproduced.
 
 #![warn(missing_docs)]
 

@@ -1,7 +1,7 @@
-//! Feeds all targets for a time, or one input to one of them.
+//! Fuzzes all targets for a given time, or replays one input.
 //!
-//! `hansard-fuzz --seconds 600 --seed 7` shares the time out among the targets; `--target NAME` takes one; `--first N` begins
-//! at an input's number; `--input HEX` replays one input.
+//! `hansard-fuzz --seconds 600 --seed 7` divides the time among the targets. `--target NAME` selects one target,
+//! `--first N` starts at an input's number, and `--input HEX` replays one input.
 
 use std::process::ExitCode;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -12,9 +12,9 @@ use hansard_fuzz::{Found, Prepared, Seen, Target, targets};
 
 const USAGE: &str = "usage: hansard-fuzz [--seconds N] [--seed N] [--target NAME [--first N | --input HEX]] | --list";
 
-/// Inputs between two looks at the clock.
+/// The number of inputs between two checks of the clock.
 const BETWEEN_LOOKS: u64 = 64;
-/// Whoever hangs or dies is found again from the last number that was told.
+/// The interval of progress reports. A hang or crash can be reproduced from the last reported number.
 const TELL_EVERY: Duration = Duration::from_secs(10);
 
 struct Args {
@@ -83,7 +83,7 @@ fn feed_all(wanted: Vec<Target>, args: &Args) -> ExitCode {
     let begun = Instant::now();
     let count = wanted.len();
     for (fed, target) in wanted.into_iter().enumerate() {
-        // Who is done early leaves the rest to those that follow.
+        // A target that finishes early leaves its time to the remaining targets.
         let left = Duration::from_secs(args.seconds).saturating_sub(begun.elapsed());
         match feed(target, args, left / (count - fed) as u32) {
             Ok(some) => inputs += some,

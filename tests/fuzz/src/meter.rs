@@ -1,4 +1,4 @@
-//! Counts the bytes that a thread has allocated, so that a reader which believes a length is seen at once.
+//! Counts the bytes that each thread has allocated, to detect parsers that trust a length from their input.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
@@ -13,7 +13,7 @@ thread_local! {
     static PEAK: Cell<usize> = const { Cell::new(0) };
 }
 
-/// Threads that end free what is theirs after their counters are gone.
+/// Ignores errors, because an exiting thread uses the allocator after its counters are destroyed.
 fn grow(bytes: usize) {
     let _ = LIVE.try_with(|live| {
         live.set(live.get().saturating_add(bytes));
@@ -21,7 +21,7 @@ fn grow(bytes: usize) {
     });
 }
 
-/// What was allocated before the measure began may be freed in it.
+/// Saturates, because memory from before the measurement may be freed during it.
 fn shrink(bytes: usize) {
     let _ = LIVE.try_with(|live| live.set(live.get().saturating_sub(bytes)));
 }
@@ -50,7 +50,7 @@ unsafe impl GlobalAlloc for Metered {
     }
 }
 
-/// What `work` gives, and the most bytes that were live at once beyond those from before.
+/// Returns the result of `work`, and the peak number of additional bytes that were allocated at once.
 pub(crate) fn measure<T>(work: impl FnOnce() -> T) -> (T, usize) {
     LIVE.set(0);
     PEAK.set(0);
@@ -63,13 +63,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sees_the_largest_need_and_not_the_sum() {
+    fn measures_peak_allocation_not_the_total() {
         let (kept, peak) = measure(|| {
             drop(vec![0_u8; 10_000]);
             vec![0_u8; 3_000]
         });
         assert_eq!((kept.len(), peak), (3_000, 10_000));
         let (_, peak) = measure(|| Vec::<u64>::with_capacity(1 << 20));
-        assert_eq!(peak, 8 << 20, "what was never touched counts too");
+        assert_eq!(peak, 8 << 20, "untouched memory counts too");
     }
 }

@@ -1,4 +1,4 @@
-//! Draws inputs of a target, and looks whether its law holds.
+//! Generates inputs for a target, and checks its property.
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -12,24 +12,24 @@ use crate::rng::Dice;
 use crate::shrink::shrink;
 use crate::target::{Seen, Target};
 
-/// An input of 64 KiB is read in milliseconds; whatever takes so long grows faster than its input.
+/// A 64 KiB input is parsed in milliseconds, so this duration indicates superlinear behaviour.
 const SLOW: Duration = Duration::from_secs(5);
 
-/// How a target's law was broken.
+/// The way in which an input failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Trouble {
-    /// The law itself.
+    /// The target's property does not hold.
     Law(String),
-    /// The reader panicked.
+    /// The parser panicked.
     Panic(String),
-    /// The reader took more memory than it may.
+    /// The parser exceeded its memory allowance.
     Memory {
-        /// Bytes that were live at once.
+        /// The peak number of allocated bytes.
         peak: usize,
-        /// Bytes that may be.
+        /// The allowed number of bytes.
         allowed: usize,
     },
-    /// The reader took far too long.
+    /// The parser took far too long.
     Slow(Duration),
 }
 
@@ -44,44 +44,44 @@ impl fmt::Display for Trouble {
     }
 }
 
-/// An input that breaks a target's law.
+/// An input that fails a target's check.
 #[derive(Debug, Clone)]
 pub struct Found {
-    /// Which input of the seed's it was.
+    /// The input's number under the seed.
     pub number: u64,
-    /// The input, made smaller as far as that was possible in little time.
+    /// The input, after a limited amount of shrinking.
     pub input: Vec<u8>,
-    /// What it does.
+    /// The way in which it fails.
     pub trouble: Trouble,
 }
 
-/// What inputs came to.
+/// The counts of a successful run.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Tally {
-    /// All inputs.
+    /// The number of inputs.
     pub inputs: u64,
-    /// Those that were read; the others were refused.
+    /// The number of accepted inputs. The others were refused.
     pub taken: u64,
 }
 
-/// A target with its seeds.
+/// A target with its seed inputs.
 pub struct Prepared {
-    /// The target.
+    /// The target to fuzz.
     pub target: Target,
     seeds: Vec<Vec<u8>>,
 }
 
 impl Prepared {
-    /// Makes the seeds, and checks the target once: what is built on first use is not charged to an input.
+    /// Generates the seed inputs, and runs one check so that lazy initialisation is not charged to an input.
     ///
     /// # Panics
-    /// When the target has no seeds.
+    /// Panics if the target has no seed inputs.
     pub fn new(target: Target) -> Self {
         watch_panics();
         let seeds = (target.seeds)();
         assert!(!seeds.is_empty(), "{} has no valid inputs to begin with", target.name);
         let prepared = Self { target, seeds };
-        // Whatever it says is said again, when its turn comes.
+        // Any failure is reported later, when this input is checked again.
         let _ = prepared.guarded(&prepared.seeds[0]);
         prepared
     }
@@ -91,7 +91,7 @@ impl Prepared {
         &self.seeds
     }
 
-    /// An input: first the seeds as they are, then mutated ones.
+    /// Returns the input with this number. The unmodified seed inputs come first, followed by mutations.
     pub fn input(&self, seed: u64, number: u64) -> Vec<u8> {
         if let Some(plain) = usize::try_from(number).ok().and_then(|number| self.seeds.get(number)) {
             return plain.clone();
@@ -102,7 +102,7 @@ impl Prepared {
     /// Checks one input.
     ///
     /// # Errors
-    /// How the law was broken.
+    /// Returns the way in which the input failed.
     pub fn check(&self, input: &[u8]) -> Result<Seen, Trouble> {
         let begun = Instant::now();
         let (seen, peak) = meter::measure(|| self.guarded(input));
@@ -112,17 +112,17 @@ impl Prepared {
             return Err(Trouble::Memory { peak, allowed });
         }
         let taken = begun.elapsed();
-        // Once more before it is blamed: the machine may have paused.
+        // Measure again before failing, because the machine may have paused.
         if taken > SLOW && timed(|| self.guarded(input)) > SLOW {
             return Err(Trouble::Slow(taken));
         }
         Ok(seen)
     }
 
-    /// Checks inputs from `first` on until `enough` says so of the next one's number.
+    /// Checks inputs from number `first` on, until `stop` returns `true` for the next number.
     ///
     /// # Errors
-    /// The first input that breaks the law.
+    /// Returns the first input that fails.
     pub fn run(&self, seed: u64, first: u64, mut enough: impl FnMut(u64) -> bool) -> Result<Tally, Found> {
         let mut tally = Tally::default();
         for number in first.. {
@@ -167,7 +167,7 @@ thread_local! {
     static PANIC: RefCell<String> = const { RefCell::new(String::new()) };
 }
 
-/// From now on panics of readers are kept instead of printed.
+/// Installs a panic hook that captures the panics of parsers instead of printing them.
 fn watch_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {

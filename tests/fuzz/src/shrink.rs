@@ -1,9 +1,9 @@
-//! Makes a failing input smaller, so that people see what matters in it.
+//! Shrinks a failing input, so that the relevant bytes stand out.
 
-/// Checks at most; inputs need not be the smallest.
+/// The maximum number of checks. The result need not be minimal.
 const TRIES: usize = 2_000;
 
-/// A part of the input for which `fails` still holds, with as many zeros as possible.
+/// Removes and zeroes as many bytes as possible while `fails` still holds.
 pub(crate) fn shrink(input: Vec<u8>, fails: impl Fn(&[u8]) -> bool) -> Vec<u8> {
     let mut best = input;
     let mut tries = TRIES;
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_does_not_matter_goes() {
+    fn irrelevant_bytes_are_removed_or_zeroed() {
         let input: Vec<u8> = (1..=200).collect();
         let fails = |bytes: &[u8]| bytes.contains(&7) && bytes.contains(&150) && bytes.len() > 2;
         let small = shrink(input, fails);

@@ -1,79 +1,79 @@
-//! A reader, its law, and what inputs for it look like.
+//! Describes a fuzz target: a parser, its property, and the shape of its inputs.
 
-/// What a reader said of an input that keeps its law.
+/// How a parser handled an input for which the property holds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Seen {
-    /// It was read.
+    /// The input was accepted.
     Taken,
-    /// It was refused, by a typed error.
+    /// The input was refused with a typed error.
     Refused,
 }
 
-/// What a check says: which way the law was kept, or how it was broken.
+/// The result of a check: how the input was handled, or how the property was violated.
 pub type Verdict = Result<Seen, String>;
 
-/// How inputs of a target are built, as far as mutators care.
+/// The structure of a target's inputs, which selects the mutations.
 #[derive(Debug, Clone, Copy)]
 pub enum Shape {
-    /// Fixed integers, lengths, varints.
+    /// Binary data with fixed-size integers, lengths and varints.
     Bytes,
-    /// Protobuf.
+    /// A protobuf message.
     Protobuf,
-    /// Text; with words that mean something in it.
+    /// Text, with a dictionary of meaningful words.
     Text(&'static [&'static str]),
 }
 
-/// How much memory may be live at once while an input is checked, the check's own copies included.
+/// The peak memory allowed while an input is checked, including the check's own copies.
 #[derive(Debug, Clone, Copy)]
 pub struct Allowance {
-    /// Bytes, whatever the input.
+    /// The bytes allowed for any input.
     pub base: usize,
-    /// Bytes for each byte of the input.
+    /// The additional bytes allowed per byte of input.
     pub per_byte: usize,
 }
 
 impl Allowance {
-    /// Bytes for an input of so many.
+    /// Returns the allowance for an input of this length.
     pub fn of(self, input: usize) -> usize {
         self.base + self.per_byte * input
     }
 }
 
-/// A reader of bytes from outside.
+/// A parser of external input.
 #[derive(Clone, Copy)]
 pub struct Target {
-    /// `where/what`.
+    /// The name, as `area/format`.
     pub name: &'static str,
-    /// Inputs to begin with, as valid as they can be alone.
+    /// Returns the seed inputs, which are as valid as they can be without context.
     pub seeds: fn() -> Vec<Vec<u8>>,
-    /// Reads an input and looks whether the law holds.
+    /// Parses an input, and checks the property.
     pub check: fn(&[u8]) -> Verdict,
-    /// What mutators may know.
+    /// The structure of the inputs.
     pub shape: Shape,
-    /// Makes the checksums of a mutated input right, so that it gets further than them.
+    /// Repairs the checksums of a mutated input, so that it reaches the code behind them.
     pub seal: Option<fn(&mut [u8])>,
-    /// The bound on memory.
+    /// The memory limit.
     pub allowance: Allowance,
 }
 
 impl Target {
-    /// A target of binary inputs without checksums, which may take 64 bytes for each byte of input.
+    /// Creates a target for binary inputs without checksums, with an allowance of 64 bytes per byte of input.
     pub const fn new(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, check: fn(&[u8]) -> Verdict) -> Self {
         let allowance = Allowance { base: 16 << 10, per_byte: 64 };
         Self { name, seeds, check, shape: Shape::Bytes, seal: None, allowance }
     }
 
-    /// With inputs of another shape.
+    /// Sets the shape of the inputs.
     pub const fn shaped(self, shape: Shape) -> Self {
         Self { shape, ..self }
     }
 
-    /// With checksums.
+    /// Sets the function that repairs checksums.
     pub const fn sealed(self, seal: fn(&mut [u8])) -> Self {
         Self { seal: Some(seal), ..self }
     }
 
-    /// With another bound on memory.
+    /// Sets the memory limit.
     pub const fn allowed(self, base: usize, per_byte: usize) -> Self {
         Self { allowance: Allowance { base, per_byte }, ..self }
     }

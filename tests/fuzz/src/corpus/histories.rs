@@ -1,4 +1,4 @@
-//! The histories of a small run in which all went well.
+//! Generates the histories of a small, correct run.
 
 use hansard_checker::Writer;
 use hansard_checker::format::{Client, Cluster, Follower, Kind, Node};
@@ -11,7 +11,7 @@ const SHARD: ShardId = ShardId::from_bytes([0x51; 16]);
 const ROOM: RoomId = RoomId::from_bytes([0x10; 16]);
 const TEXTS: [&str; 3] = ["hello", "Grüße", "a third"];
 
-/// The files of a run, one after the other: each begins with its title.
+/// Returns the concatenated history files. Each begins with its title line.
 pub(crate) fn run() -> Vec<u8> {
     let directory = tempfile::tempdir().expect("a directory");
     let create = |kind, name| Writer::create(directory.path(), kind, name).expect("a history");

@@ -1,13 +1,13 @@
-//! Protobuf messages with their fields set, made from the descriptors, so that new fields are in as soon as they exist.
+//! Generates protobuf messages with their fields set. It uses the descriptors, so new fields are covered automatically.
 
 use hansard_proto::{any, pool, v1};
 use prost::Message;
 use prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MessageDescriptor, Value};
 
-/// Messages in messages are filled so deep.
+/// The depth to which nested messages are filled.
 const DEPTH: usize = 5;
 
-/// For each field of the message one message that has only that field, and one that has all.
+/// Returns one message per field with only that field set, and one message with all fields set.
 pub(crate) fn samples(full_name: &str) -> Vec<Vec<u8>> {
     let descriptor = pool::message(full_name).expect("the message is one of ours");
     let mut all = DynamicMessage::new(descriptor.clone());
@@ -47,7 +47,7 @@ fn value(field: &FieldDescriptor, depth: usize) -> Value {
 fn single(field: &FieldDescriptor, depth: usize) -> Value {
     match field.kind() {
         Kind::String => Value::String(text(field.name())),
-        // Ids, of which all have 16 bytes.
+        // Bytes fields are ids, which all have 16 bytes.
         Kind::Bytes => Value::Bytes(vec![7; 16].into()),
         Kind::Bool => Value::Bool(true),
         Kind::Enum(_) => Value::EnumNumber(1),

@@ -1,9 +1,9 @@
-//! Mutations that know nothing.
+//! Byte-level mutations that ignore the input's structure.
 
 use super::MAX_INPUT;
 use crate::rng::Dice;
 
-/// One of them.
+/// Applies one random mutation.
 pub(super) fn step(input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
     let Some(range) = dice.range(input.len()) else {
         input.extend_from_slice(other);
@@ -30,7 +30,7 @@ pub(super) fn step(input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
     }
 }
 
-/// A piece again and again, mostly a few times.
+/// Repeats a range, usually a few times.
 fn repeat(input: &mut Vec<u8>, range: std::ops::Range<usize>, dice: &mut Dice) {
     let piece = input[range.clone()].to_vec();
     let most = (MAX_INPUT / piece.len()).min(4_096);
@@ -38,7 +38,7 @@ fn repeat(input: &mut Vec<u8>, range: std::ops::Range<usize>, dice: &mut Dice) {
     input.splice(range.end..range.end, piece.repeat(times));
 }
 
-/// A piece of another valid input in the place of a piece.
+/// Replaces a range with part of another valid input.
 fn splice(input: &mut Vec<u8>, range: std::ops::Range<usize>, other: &[u8], dice: &mut Dice) {
     if let Some(from) = dice.range(other.len()) {
         input.splice(range, other[from].iter().copied());

@@ -1,4 +1,4 @@
-//! Makes valid inputs wrong: bit by bit, and by what is known of their structure.
+//! Mutates valid inputs, at the byte level and according to their structure.
 
 mod bytes;
 mod numbers;
@@ -8,12 +8,12 @@ mod text;
 use crate::rng::Dice;
 use crate::target::{Shape, Target};
 
-/// Inputs are cut to so many bytes: a client's frame.
+/// Inputs are truncated to this length, the size of a client's frame.
 pub(crate) const MAX_INPUT: usize = 64 << 10;
-/// Mutations of one input.
+/// The maximum number of mutations per input.
 const MAX_STEPS: usize = 6;
 
-/// A mutated seed.
+/// Returns a randomly chosen seed input with random mutations.
 pub(crate) fn mutated(target: &Target, seeds: &[Vec<u8>], dice: &mut Dice) -> Vec<u8> {
     let mut input = dice.one_of(seeds).clone();
     for _ in 0..=dice.small(MAX_STEPS - 1) {

@@ -1,8 +1,8 @@
-//! Mutations of numbers and lengths, wherever they may be: fixed ones of both orders, and varints.
+//! Overwrites a random position with an interesting number, as a big-endian or little-endian integer or a varint.
 
 use crate::rng::Dice;
 
-/// One of them.
+/// Applies one random mutation.
 pub(super) fn step(input: &mut Vec<u8>, dice: &mut Dice) {
     let Some(range) = dice.range(input.len()) else { return };
     let at = range.start;
@@ -22,7 +22,7 @@ pub(super) fn step(input: &mut Vec<u8>, dice: &mut Dice) {
     input[at..end].copy_from_slice(&bytes[..end - at]);
 }
 
-/// Edges of ranges, powers of two, and lengths that are nearly true.
+/// Returns a boundary value, a number near a power of two or near the input's length, or a random number.
 fn interesting(len: usize, dice: &mut Dice) -> u64 {
     let near = (dice.below(9) as u64).wrapping_sub(4);
     match dice.below(6) {
@@ -35,7 +35,7 @@ fn interesting(len: usize, dice: &mut Dice) -> u64 {
     }
 }
 
-/// Sometimes longer than it need be, or without an end.
+/// Encodes a varint, sometimes with padding that makes it overlong or invalid.
 pub(super) fn varint(mut value: u64, dice: &mut Dice) -> Vec<u8> {
     let mut out = Vec::new();
     while value >= 0x80 {

@@ -1,18 +1,18 @@
-//! Mutations of messages by field, at any depth.
+//! Field-level mutations of protobuf messages, at any depth.
 
 use std::ops::Range;
 
 use super::{MAX_INPUT, bytes, numbers};
 use crate::rng::Dice;
 
-/// A field as it lies in the input.
+/// The position of a field in the input.
 struct Field {
     whole: Range<usize>,
-    /// The content of a field that has a length.
+    /// The content of a length-delimited field.
     content: Option<Range<usize>>,
 }
 
-/// One of them, in the message itself or in one of its fields.
+/// Applies one random mutation to the message or to a nested message.
 pub(super) fn step(input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
     let fields = fields(input);
     if fields.is_empty() {
@@ -39,21 +39,21 @@ pub(super) fn step(input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
     }
 }
 
-/// The field again: at the end, and sometimes very often.
+/// Appends copies of the field, sometimes very many.
 fn double(input: &mut Vec<u8>, field: &Field, dice: &mut Dice) {
     let whole = input[field.whole.clone()].to_vec();
     let times = if dice.one_in(16) { dice.small(MAX_INPUT / whole.len()) } else { 1 + dice.below(2) };
     input.extend(whole.repeat(times));
 }
 
-/// Another number or another wire type.
+/// Changes the field's number and wire type.
 fn retag(input: &mut Vec<u8>, field: &Field, dice: &mut Dice) {
     let number = if dice.one_in(4) { dice.number() >> dice.below(64) } else { 1 + dice.below(24) as u64 };
     let tag = numbers::varint(number << 3 | dice.below(8) as u64, dice);
     input.splice(field.whole.start..=field.whole.start, tag);
 }
 
-/// The message into itself, many times.
+/// Wraps the field in many levels of itself.
 fn nest(input: &mut Vec<u8>, field: &Field, dice: &mut Dice) {
     let tag = input[field.whole.start];
     let mut inner = input[field.whole.clone()].to_vec();
@@ -69,7 +69,7 @@ fn nest(input: &mut Vec<u8>, field: &Field, dice: &mut Dice) {
     input.splice(field.whole.clone(), inner);
 }
 
-/// A field of another input.
+/// Appends a field from another input.
 fn adopt(input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
     let theirs = fields(other);
     if !theirs.is_empty() {
@@ -78,7 +78,7 @@ fn adopt(input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
 }
 
 fn replace(input: &mut Vec<u8>, field: &Field, content: &Range<usize>, inner: &[u8]) {
-    // The tag stays; between it and the content is the length.
+    // Keep the tag, and replace the length and the content.
     let tag = tag_end(input, field.whole.start).unwrap_or(content.start);
     let mut with_length = Vec::with_capacity(inner.len() + 5);
     put_length(&mut with_length, inner.len());
@@ -95,7 +95,7 @@ fn tag_end(input: &[u8], start: usize) -> Option<usize> {
     Some(start + size)
 }
 
-/// The fields, as far as the input can be read.
+/// Returns the fields up to the first that cannot be parsed.
 fn fields(input: &[u8]) -> Vec<Field> {
     let mut fields = Vec::new();
     let mut at = 0;

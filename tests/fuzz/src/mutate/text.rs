@@ -1,11 +1,11 @@
-//! Mutations of text by its words, numbers and brackets: JSON, tokens, tables, ids.
+//! Token-level mutations of text, such as JSON, JWTs, TOML and ids.
 
 use std::ops::Range;
 
 use super::MAX_INPUT;
 use crate::rng::Dice;
 
-/// Numbers at which readers may stumble.
+/// Numbers that parsers often mishandle.
 const NUMBERS: [&str; 16] = [
     "0",
     "-0",
@@ -25,7 +25,7 @@ const NUMBERS: [&str; 16] = [
     "\"Infinity\"",
 ];
 
-/// Text at which readers may stumble.
+/// Fragments that parsers often mishandle.
 const PIECES: [&str; 20] = [
     "\u{0}",
     "\"",
@@ -49,7 +49,7 @@ const PIECES: [&str; 20] = [
     ".",
 ];
 
-/// One of them.
+/// Applies one random mutation.
 pub(super) fn step(input: &mut Vec<u8>, words: &[&str], dice: &mut Dice) {
     let tokens = tokens(input);
     let Some(token) = (!tokens.is_empty()).then(|| dice.one_of(&tokens).clone()) else {
@@ -70,7 +70,7 @@ pub(super) fn step(input: &mut Vec<u8>, words: &[&str], dice: &mut Dice) {
     }
 }
 
-/// Brackets around a piece, few or many.
+/// Wraps a token in one or many pairs of brackets.
 fn nest(input: &mut Vec<u8>, token: Range<usize>, dice: &mut Dice) {
     let depth = 1 << dice.below(12);
     let (open, close) = *dice.one_of(&[("[", "]"), ("{\"a\":", "}"), ("(", ")")]);
@@ -79,21 +79,21 @@ fn nest(input: &mut Vec<u8>, token: Range<usize>, dice: &mut Dice) {
     input.splice(token, nested);
 }
 
-/// A piece many times over.
+/// Repeats a token many times.
 fn lengthen(input: &mut Vec<u8>, token: Range<usize>, dice: &mut Dice) {
     let piece = input[token.clone()].to_vec();
     let times = dice.small(MAX_INPUT / piece.len());
     input.splice(token, piece.repeat(times.max(1)));
 }
 
-/// All between two places again, such as a key and its value.
+/// Duplicates a span that starts at a token, such as a key and its value.
 fn double_between(input: &mut Vec<u8>, token: Range<usize>, dice: &mut Dice) {
     let until = (token.end + dice.small(64)).min(input.len());
     let piece = input[token.start..until].to_vec();
     input.splice(until..until, piece);
 }
 
-/// Runs of letters and digits, and every other byte by itself.
+/// Splits the input into runs of letters and digits, and single other bytes.
 fn tokens(input: &[u8]) -> Vec<Range<usize>> {
     let mut tokens = Vec::new();
     let mut start = 0;

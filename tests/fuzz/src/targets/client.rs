@@ -1,4 +1,4 @@
-//! Protobuf from clients to routers, from routers to clients, and what gRPC carries beside it.
+//! Targets for the protobuf frames between clients and routers, and for gRPC status details.
 
 use hansard_domain::{RequestId, RoomId};
 use hansard_proto::{any, hot, rpc, status, v1};
@@ -20,16 +20,17 @@ pub(super) const TARGETS: [Target; 5] = [
 const ROOM: RoomId = RoomId::from_bytes([0x0f; 16]);
 
 pub(super) const fn protobuf(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, check: fn(&[u8]) -> Verdict) -> Target {
-    // Two bytes can be an empty message in a list, of some hundred bytes in memory; lists double as they grow.
+    // Two bytes can encode an empty message in a list, which takes hundreds of bytes in memory. Lists also double as
+    // they grow.
     Target::new(name, seeds, check).shaped(Shape::Protobuf).allowed(16 << 10, 1_024)
 }
 
-/// Unknown fields are passed over, and fields may come in any order: the writer has one form.
+/// Unknown fields are skipped and fields may come in any order, so only the re-encoded form must be stable.
 pub(super) fn message<M: Message + Default>(input: &[u8]) -> Verdict {
     settles(input, |bytes| M::decode(bytes).map(|message| message.encode_to_vec()))
 }
 
-/// What is read without the generated code is read the same by it.
+/// Any frame that the hand-written decoder accepts must have the same meaning for the generated decoder.
 fn plain_send(input: &[u8]) -> Verdict {
     let Some(hot::SendFrame { request, room, text }) = hot::read_send(input) else { return Ok(Seen::Refused) };
     let (request_id, room) = (request.to_string(), room.to_string());
@@ -58,8 +59,7 @@ fn statuses() -> Vec<Vec<u8>> {
     statuses
 }
 
-/// What the details of a gRPC status are taken for: a code and a message there are in any case, and all survives another
-/// hop.
+/// Whatever the details of a gRPC status contain, its code and message are preserved, and it survives another hop.
 fn status_details(input: &[u8]) -> Verdict {
     let carried = tonic::Status::with_details(Code::Unavailable, "gone", input.to_vec().into());
     let read = status::from_tonic(&carried);
@@ -67,7 +67,7 @@ fn status_details(input: &[u8]) -> Verdict {
     demand(status::is_unknown_outcome(&read), || "the code decides what the outcome is".to_owned())?;
     let again = status::from_tonic(&status::to_tonic(&read));
     demand(again == read, || format!("{read:?} becomes {again:?}"))?;
-    // Whatever is in them, asking is safe.
+    // The accessors are safe on any details.
     let asked = (status::reason_of(&read), status::retry_after(&read), status::refusal_of(&read));
     let found = read.details.iter().any(any::is::<rpc::ErrorInfo>);
     demand(found || asked.0.is_none(), || format!("a reason {:?} without an ErrorInfo", asked.0))?;

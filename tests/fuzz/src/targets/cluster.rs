@@ -1,4 +1,4 @@
-//! What nodes and routers say to each other.
+//! Targets for the messages that nodes and routers exchange.
 
 use hansard_domain::{Entry, Kind, PersonId, RequestId, RoomId, ShardId};
 use hansard_node::raft::fuzzing as raft;
@@ -70,8 +70,8 @@ fn requests() -> Vec<Vec<u8>> {
     samples("hansard.cluster.v1.LinkRequest").into_iter().chain([message]).collect()
 }
 
-/// Calls of routers: what a node takes for an action has one form on the wire, and messages that it reads by hand are what the
-/// generated code reads.
+/// Requests from routers. Each accepted action has one encoding, and the hand-written decoder agrees with the generated
+/// one.
 fn link_up(input: &[u8]) -> Verdict {
     let (mut rest, mut by_hand) = (input, Vec::new());
     while let Some(message) = take_message(&mut rest) {
@@ -97,7 +97,7 @@ fn link_up(input: &[u8]) -> Verdict {
     message::<wire::LinkRequest>(input)
 }
 
-/// Pages and feeds of nodes: entries come back, and clients can be shown them.
+/// Pages and feeds from nodes. Entries survive a round trip, and can be converted to events for clients.
 fn link_down(input: &[u8]) -> Verdict {
     let response = match wire::LinkResponse::decode(input) {
         Ok(response) => response,
@@ -118,7 +118,7 @@ fn link_down(input: &[u8]) -> Verdict {
 
 fn consensus_up() -> Vec<Vec<u8>> {
     let mut requests = samples("hansard.cluster.v1.ConsensusRequest");
-    // The sample's entries are none: here are entries that follow each other.
+    // The generated sample has no valid entries, so add a request with consecutive ones.
     let entries = (8..11).map(|index| LogEntry::new(3, index, &[1, 0]).encoded()).collect();
     let vote = Some(wire::Vote { term: 3, node: 1, committed: true });
     let previous = Some(wire::LogId { term: 2, index: 7 });
@@ -160,7 +160,7 @@ fn payloads() -> Vec<Vec<u8>> {
     vec![vec![1, 0], b"\x01\x01a batch".to_vec(), membership]
 }
 
-/// A batch goes on to the end of its payload.
+/// A batch extends to the end of its payload.
 fn one_payload(input: &[u8]) -> Verdict {
     one_form(input, raft::log_payload)
 }
@@ -170,7 +170,7 @@ fn memberships() -> Vec<Vec<u8>> {
 }
 
 fn membership(input: &[u8]) -> Verdict {
-    // Nothing at all stands for the empty membership, which has a form of its own.
+    // Empty input means the empty membership, which is encoded differently.
     if input.is_empty() {
         return Ok(Seen::Taken);
     }
@@ -184,7 +184,7 @@ fn handshakes() -> Vec<Vec<u8>> {
     ["17", "18446744073709551615"].map(Into::into).to_vec()
 }
 
-/// A node's id in a header is the number that is written there.
+/// A node id that is parsed from a header survives a round trip.
 fn handshaken(input: &[u8]) -> Verdict {
     let Ok(value) = input.try_into() else { return Ok(Seen::Refused) };
     let mut headers = MetadataMap::new();

@@ -1,4 +1,4 @@
-//! Configuration: files and the environment.
+//! Targets for configuration files and environment variables.
 
 use hansard_runtime::config::{Key, Kind};
 use hansard_runtime::fuzzing as runtime;
@@ -14,7 +14,7 @@ pub(super) const TARGETS: [Target; 2] = [
 const WORDS: [&str; 10] =
     ["listen", "shards", "plain", "seeds", "HANSARD_", "'''", "\"\"\"", "[[a.b]]", "1979-05-27T07:32:00Z", "0x_"];
 
-/// No secrets: those would be read from whatever file an input names.
+/// There is no secret key, because its value would be read from whichever file an input names.
 const KEYS: [Key; 4] = [
     Key::new("listen", Kind::Text),
     Key::new("shards", Kind::Number),
@@ -27,7 +27,7 @@ fn files() -> Vec<Vec<u8>> {
     vec![file.into()]
 }
 
-/// What is read has known keys only, each once.
+/// An accepted file has only known keys.
 fn file(input: &[u8]) -> Verdict {
     let Ok(text) = std::str::from_utf8(input) else { return Ok(Seen::Refused) };
     known_keys(input, runtime::config_file(&KEYS, text))

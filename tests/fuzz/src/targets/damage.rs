@@ -1,4 +1,4 @@
-//! One damage to the segment of a closed log: what was acked is all there, or the store refuses to open.
+//! Corrupts a segment of a closed log once. The store must either have all acked entries, or refuse to open.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -13,14 +13,14 @@ pub(super) const TARGETS: [Target; 1] = [Target::new("storage/log-segment", dama
 
 const SEGMENT: &str = "log/0000000000000001.seg";
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
-/// Entries that were acked, in batches of [`BATCH`].
+/// The number of acked entries, written in batches of [`BATCH`].
 const ENTRIES: u64 = 30;
 const BATCH: u64 = 10;
 
-/// What happens to a part of the segment, in twelve bytes: what (u8), with which byte (u8), from where on (u32, modulo the
-/// segment's length), for how many bytes (u32), opened so often before (u16, at most 3).
+/// An input describes a corruption in twelve bytes: its kind (u8), the byte to use (u8), the offset (u32, modulo the
+/// segment's length), the length (u32), and how often the store is reopened first (u16, modulo 4).
 fn damages() -> Vec<Vec<u8>> {
-    // Parts that nothing was written to: the store opens, and has all.
+    // These seeds corrupt an unwritten part of the segment, so the store opens with all entries.
     let harmless = |what: u8, times: u16| {
         [&[what, 0][..], &60_000_u32.to_be_bytes(), &5_u32.to_be_bytes(), &times.to_be_bytes()].concat()
     };

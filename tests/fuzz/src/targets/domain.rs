@@ -1,4 +1,4 @@
-//! Formats of `domain` that travel in the log and between nodes.
+//! Targets for the `domain` formats that are stored in the log and sent between nodes.
 
 use bytes::Bytes;
 use hansard_domain::meta::accounts::Deed;
@@ -69,7 +69,7 @@ fn contents() -> Vec<Vec<u8>> {
 }
 
 fn content(input: &[u8]) -> Verdict {
-    // Fields up to the end: less of them is content, too.
+    // The fields extend to the end of the input, so a prefix can be valid content too.
     one_form(input, |bytes| Content::decode(bytes).map(|content| content.encode().to_vec()))
 }
 
@@ -79,7 +79,7 @@ fn file_texts() -> Vec<Vec<u8>> {
     [file("x"), two, "2 infected 1766000000\nClamAV 1.4.6\nEicar".to_owned()].map(String::into_bytes).to_vec()
 }
 
-/// What a message says of its files, and a scanner of one of them.
+/// The file list of a message, or a scanner's verdict on one file.
 fn file_text(input: &[u8]) -> Verdict {
     one_form(input, |bytes| {
         let text = std::str::from_utf8(bytes).map_err(|_| "no text")?;

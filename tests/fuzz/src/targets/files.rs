@@ -1,4 +1,4 @@
-//! Files that people send, as Hansard looks into them on their way to a scanner.
+//! The target for the container parser, which inspects uploaded files before they are scanned.
 
 use std::fs;
 
@@ -10,7 +10,7 @@ pub(super) const TARGETS: [Target; 1] = [Target::new("files/containers", samples
     // A header of a few bytes may ask for a dictionary, up to the 80 MiB that docs/administer/unscannable-files.md states.
     .allowed(81 << 20, 64)];
 
-/// Archives, e-mails and documents that their usual programs have made. They are stored with all bits turned.
+/// Archives, e-mails and documents created by common programs. They are stored with all bits inverted.
 fn samples() -> Vec<Vec<u8>> {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../platform/antivirus/tests/samples/ordinary");
     let entries = fs::read_dir(folder).expect("the samples of the crate antivirus");
@@ -19,7 +19,7 @@ fn samples() -> Vec<Vec<u8>> {
     paths.iter().map(|path| fs::read(path).expect("a sample").iter().map(|byte| !byte).collect()).collect()
 }
 
-/// No file makes the reader panic, or take more than its bounds, wherever it is cut into pieces.
+/// No file makes the parser panic or exceed its limits, however the file is split into chunks.
 fn containers(input: &[u8]) -> Verdict {
     let piece_bytes = [100, 1_500, usize::MAX][input.len() % 3];
     Ok(if is_plainly_packed(input, piece_bytes) { Seen::Taken } else { Seen::Refused })

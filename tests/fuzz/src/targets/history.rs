@@ -1,4 +1,4 @@
-//! Histories, as the checker reads them: what cannot be read must not be taken for good.
+//! The target for the checker's history parser. Unreadable input must never pass the check.
 
 use std::fs;
 
@@ -13,15 +13,15 @@ pub(super) const TARGETS: [Target; 1] = [Target::new("history/files", || vec![hi
     .shaped(Shape::Text(&[
         "invoke", "ack", "refused", "unknown", "event", "missing", "entry", "erased", "end", "start",
     ]))
-    // Each file has a buffer of a mebibyte, and there are as many files as there are titles.
+    // Each file has a 1 MiB buffer, and each title line starts a file.
     .allowed(32 << 20, 4_096)];
 
-/// What a file begins with.
+/// The start of a title line.
 const TITLE: &[u8] = b"{\"hansard_history\"";
-/// Files of one input at most.
+/// The maximum number of files per input.
 const FILES: usize = 16;
 
-/// Where all is well, no more sends were acked than there are entries.
+/// If the check passes, there are no more acked sends than entries.
 fn history(input: &[u8]) -> Verdict {
     thread_local! {
         static DIRECTORY: TempDir = tempfile::tempdir().expect("a directory");
@@ -45,7 +45,7 @@ fn history(input: &[u8]) -> Verdict {
     }
 }
 
-/// The input, cut before each title.
+/// Splits the input before each title line.
 fn files(input: &[u8]) -> Vec<&[u8]> {
     let mut starts: Vec<usize> =
         input.windows(TITLE.len()).enumerate().filter(|(_, w)| *w == TITLE).map(|(at, _)| at).collect();

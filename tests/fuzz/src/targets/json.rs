@@ -1,4 +1,4 @@
-//! ProtoJSON: frames of WebSocket clients, and what routers write for them.
+//! Targets for the ProtoJSON frames between WebSocket clients and routers.
 
 use hansard_proto::json::{self, JsonError};
 use hansard_proto::v1;
@@ -16,7 +16,7 @@ pub(super) const TARGETS: [Target; 3] = [
         .allowed(64 << 10, 4_096),
 ];
 
-/// What frames are made of.
+/// The dictionary of field names and values for mutations.
 const WORDS: [&str; 24] = [
     "hello",
     "send",
@@ -54,7 +54,7 @@ pub(super) fn texts(full_name: &str) -> Vec<Vec<u8>> {
     written.map(|text| text.expect("samples have a JSON form").into_bytes()).collect()
 }
 
-/// What is read can be written, and is the same when it is read again.
+/// Accepted JSON can be encoded again, and that form is stable.
 fn read<M: Message + Name + Default>(input: &[u8]) -> Verdict {
     let Ok(text) = std::str::from_utf8(input) else { return Ok(Seen::Refused) };
     settles(text.as_bytes(), |bytes| {
@@ -64,12 +64,12 @@ fn read<M: Message + Name + Default>(input: &[u8]) -> Verdict {
     })
 }
 
-/// Nothing that came as JSON may be impossible to write as JSON.
+/// Panics, because every message that was decoded from JSON must be encodable as JSON.
 fn unwritable(error: &JsonError) -> JsonError {
     panic!("it was read, and cannot be written: {error}")
 }
 
-/// What is written for clients is what they read.
+/// A frame that is encoded as JSON decodes to the same frame.
 fn written<M: Message + Name + Default + PartialEq>(input: &[u8]) -> Verdict {
     let message = match M::decode(input) {
         Ok(message) => message,
@@ -81,7 +81,7 @@ fn written<M: Message + Name + Default + PartialEq>(input: &[u8]) -> Verdict {
     };
     match json::decode::<M>(&text) {
         Ok(read) if read == message => Ok(Seen::Taken),
-        // Bytes that are not canonical inside of an `Any` are written as what they mean.
+        // Non-canonical bytes inside an `Any` are normalised by the round trip.
         Ok(read) if json::encode(&read).is_ok_and(|again| again == text) => Ok(Seen::Taken),
         Ok(_) => Err(format!("{text} is read as something else")),
         Err(error) => Err(format!("{text} is refused: {error}")),

@@ -1,4 +1,4 @@
-//! All targets, by where their bytes come from.
+//! The fuzz targets, grouped by the source of their input.
 
 mod client;
 mod cluster;
@@ -16,7 +16,7 @@ mod token;
 
 use crate::target::Target;
 
-/// All of them.
+/// Returns all targets.
 pub fn all() -> Vec<Target> {
     [
         &client::TARGETS[..],

@@ -1,4 +1,4 @@
-//! What a router makes of what clients and nodes say.
+//! Targets for a router's handling of input from clients and nodes.
 
 use std::path::Path;
 
@@ -26,12 +26,12 @@ pub(super) const TARGETS: [Target; 6] = [
     protobuf("router/page", pages, page).allowed(64 << 10, 2_048),
 ];
 
-/// What an open session may have under way.
+/// The maximum numbers of proposals and calls that a session may have in flight.
 const MAX_UNANSWERED: (usize, usize) = (256, 64);
 
 const ROOM: &str = "0123456789abcdef0123456789abcdef";
 
-/// Each kind of frame of RFC 6455, alone and in a row. The mask of zeros leaves payloads as they are.
+/// Each kind of RFC 6455 frame, separately and in sequence. A mask of zeros leaves a payload unchanged.
 fn websocket_streams() -> Vec<Vec<u8>> {
     let frame = |first: u8, payload: &[u8]| [&[first, 0x80 | payload.len() as u8, 0, 0, 0, 0], payload].concat();
     let mut streams = vec![
@@ -44,7 +44,7 @@ fn websocket_streams() -> Vec<Vec<u8>> {
     streams
 }
 
-/// The messages are the same however the bytes are cut, no longer than what came, and texts are UTF-8.
+/// The messages do not depend on how the stream is split, are no longer than the input, and have valid UTF-8 in texts.
 fn websocket(input: &[u8]) -> Verdict {
     let whole = websocket_messages(input, usize::MAX);
     for at_once in [1, 7] {
@@ -66,7 +66,7 @@ fn hello() -> v1::ConnectRequest {
     v1::ConnectRequest { frame: Some(Asked::Hello(hello)) }
 }
 
-/// Frames, each behind its length, u16: a hello and then each other kind of frame, alone and all of them.
+/// Sequences of frames, each with a u16 length prefix: a hello followed by one other kind of frame, or by all of them.
 fn sessions() -> Vec<Vec<u8>> {
     let frames = samples("hansard.v1.ConnectRequest");
     let framed = |frame: &[u8]| [&(frame.len() as u16).to_be_bytes()[..], frame].concat();
@@ -81,21 +81,22 @@ fn sessions() -> Vec<Vec<u8>> {
     sessions
 }
 
-/// Frames, a line each.
+/// Sequences of frames, one per line.
 fn json_sessions() -> Vec<Vec<u8>> {
     let hello = json::encode(&hello()).expect("a hello has a JSON form").into_bytes();
     let others = texts("hansard.v1.ConnectRequest").into_iter().skip(1);
     others.map(|other| [hello.clone(), other].join(&b'\n')).collect()
 }
 
-/// A session does at most so much for each frame, answers with what can be written, and does nothing once it has ended.
+/// A session has a bounded number of effects per frame, sends only encodable frames, and does nothing after it has
+/// ended.
 fn session(input: &[u8], json: bool) -> Verdict {
     let mut conversation = Conversation::new(json);
     let (mut proposals, mut calls, mut ended, mut welcomed) = (0, 0, false, false);
     for frame in frames(input, json) {
         let deeds = conversation.say(frame);
-        demand(!ended || deeds.is_empty(), || "it goes on after its end".to_owned())?;
-        demand(deeds.len() <= 8 + frame.len() * 2, || format!("{} deeds for one frame", deeds.len()))?;
+        demand(!ended || deeds.is_empty(), || "the session acts after it has ended".to_owned())?;
+        demand(deeds.len() <= 8 + frame.len() * 2, || format!("{} effects for one frame", deeds.len()))?;
         for deed in deeds {
             match deed {
                 Deed::Propose => proposals += 1,
@@ -131,8 +132,8 @@ fn frames(input: &[u8], json: bool) -> Vec<&[u8]> {
     frames
 }
 
-/// A frame for clients has a JSON form, and what is written is read as a frame of its kind. (Not as the same bytes: the
-/// order of a map's entries is nobody's.)
+/// Checks that a frame for clients has a JSON form, and decodes to a frame of the same kind. The bytes are not
+/// compared, because the order of map entries is unspecified.
 fn writable(conversation: &Conversation, frame: v1::ConnectResponse) -> Result<(), String> {
     json::encode(&frame).map_err(|error| format!("{frame:?} has no JSON form: {error}"))?;
     let written = conversation.written(frame.clone());
@@ -144,7 +145,7 @@ fn writable(conversation: &Conversation, frame: v1::ConnectResponse) -> Result<(
     demand(read.is_some_and(|read| kind(&read) == kind(&frame)), || format!("{frame:?} is written otherwise"))
 }
 
-/// Calls of every method, as they come in frames.
+/// Call frames for every method of these services.
 fn calls() -> Vec<Vec<u8>> {
     let services = ["RoomService", "MessageService", "PersonService", "AccountService", "ClusterService"];
     let services = services.map(|name| pool::pool().get_service_by_name(&format!("hansard.v1.{name}")).expect("ours"));
@@ -160,7 +161,7 @@ fn calls() -> Vec<Vec<u8>> {
     calls.collect()
 }
 
-/// A call is refused with a reason, or waits for a node, of which there is none, or says that there is nothing.
+/// A call is refused with a reason, waits for a node (there is none), or returns an empty result.
 fn call(input: &[u8]) -> Verdict {
     thread_local! {
         static ROUTER: Calls = Calls::new(&Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus/jwks.json"));
@@ -197,11 +198,11 @@ fn directories() -> Vec<Vec<u8>> {
     let leaders = vec![leader];
     let whole =
         wire::Directory { revision: 1, fresh: true, placement: Some(placement), leaders, ..wire::Directory::default() };
-    // Several messages of one link, as feeds are: by the repeated field of a `LinkResponse` they would be merged.
+    // Each sample is a separate input, because decoding them as one `LinkResponse` would merge them.
     samples("hansard.cluster.v1.Directory").into_iter().chain([whole.encode_to_vec()]).collect()
 }
 
-/// Rooms go to shards that the placement has, and merging the same news again changes nothing.
+/// Rooms are routed only to shards in the placement, and merging the same update twice changes nothing.
 fn directory(input: &[u8]) -> Verdict {
     let message = match wire::Directory::decode(input) {
         Ok(message) => message,
@@ -228,7 +229,7 @@ fn pages() -> Vec<Vec<u8>> {
     samples("hansard.cluster.v1.HistoryPage").into_iter().chain([page.encode_to_vec()]).collect()
 }
 
-/// Whatever a node's page holds, a follower gets a run of seqs that begins right after its cursor.
+/// Whatever a node's page contains, a follower gets consecutive seqs that start right after its cursor.
 fn page(input: &[u8]) -> Verdict {
     let page = match wire::HistoryPage::decode(input) {
         Ok(page) => page,

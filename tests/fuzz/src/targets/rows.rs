@@ -1,4 +1,4 @@
-//! Rows: a target for each table whose rows say something. They come from disks, and in snapshots from other nodes.
+//! A target for each table whose rows have content. Rows come from disk, and from other nodes' snapshots.
 
 use bytes::Bytes;
 use hansard_domain::fuzzing::{EVENT_KEY_BYTES, answer, row};
@@ -20,7 +20,7 @@ pub(super) const TARGETS: [Target; 25] = [
     target!("rows/room", Room),
     target!("rows/member", Member),
     Target::new("rows/event", events, event).allowed(16 << 10, 96),
-    // Places have two bytes at least; each becomes an entry of some hundred.
+    // A position can take as little as two bytes, and each becomes an entry of several hundred bytes.
     Target::new("rows/record", records, record).allowed(16 << 10, 512),
     Target::new("rows/requests", || dedups(2), |input| canonical(input, |bytes| again(Table::Dedup, bytes))),
     Target::new("rows/request", || dedups(1), request),
@@ -44,7 +44,7 @@ pub(super) const TARGETS: [Target; 25] = [
     target!("rows/board", Board),
 ];
 
-/// Rows of this table in the golden files.
+/// Returns this table's rows from the golden files.
 fn of(table: Table) -> Vec<Vec<u8>> {
     keyed(table).into_iter().map(|(_, value)| value).collect()
 }
@@ -71,7 +71,7 @@ fn slots() -> Vec<Vec<u8>> {
     vec![[vec![1], [0, 3].repeat(SLOTS)].concat()]
 }
 
-/// The key before the value: the key's seq says which seqs the block has.
+/// Each input is the key followed by the value, because the key's seq determines the block's seqs.
 fn events() -> Vec<Vec<u8>> {
     keyed(Table::Event).into_iter().map(|(key, value)| [key, value].concat()).collect()
 }
@@ -88,7 +88,7 @@ fn records() -> Vec<Vec<u8>> {
     of(Table::Record)
 }
 
-/// A block may name rooms in any order; the writer has one.
+/// A block may list its rooms in any order, but the encoder uses a fixed one.
 fn record(input: &[u8]) -> Verdict {
     settles(input, |bytes| again(Table::Record, bytes))
 }
@@ -97,7 +97,7 @@ fn request(input: &[u8]) -> Verdict {
     one_form(input, |bytes| answer(&Bytes::copy_from_slice(bytes)))
 }
 
-/// Blocks have version 2, the single answers of meta 1.
+/// Version 2 rows are blocks, and version 1 rows are the single outcomes that `meta` stores.
 fn dedups(version: u8) -> Vec<Vec<u8>> {
     of(Table::Dedup).into_iter().filter(|row| row[0] == version).collect()
 }

@@ -1,5 +1,5 @@
-//! What lies on disks: the log, the directory of the state, snapshots. Damage is what it all is checked for, so inputs are
-//! mostly sealed again: then it is lies that must be seen.
+//! Targets for the on-disk formats: the log, the state directory and snapshots. Checksums catch random corruption, so
+//! most inputs get valid checksums in order to test the validation behind them.
 
 use hansard_storage::{LogEntry, fuzzing as storage};
 
@@ -23,7 +23,7 @@ pub(super) const TARGETS: [Target; 13] = [
     Target::new("storage/snapshot-chunk", chunks, |input| canonical(input, storage::snapshot_chunk)).sealed(seal_end),
 ];
 
-/// A CRC32C over all before it, big-endian.
+/// Sets the last four bytes to the big-endian CRC32C of all preceding bytes.
 fn seal_end(input: &mut [u8]) {
     if let Some(body) = input.len().checked_sub(4) {
         let crc = crc32c::crc32c(&input[..body]);
@@ -31,7 +31,7 @@ fn seal_end(input: &mut [u8]) {
     }
 }
 
-/// The checksum of the first record, for as much of a body as it says it has.
+/// Sets the checksum of the first record, using the body length in its header.
 fn seal_record(input: &mut [u8]) {
     const HEAD: usize = 32;
     let Some(len) = input.get(4..8).map(|len| u32::from_be_bytes(len.try_into().expect("four bytes"))) else { return };
@@ -58,7 +58,7 @@ fn segment_headers() -> Vec<Vec<u8>> {
     vec![header]
 }
 
-/// A slot goes on to the end of its block: what follows the header does not matter.
+/// A header slot extends to the end of its block, and the bytes after the header are ignored.
 fn segment_header(input: &[u8]) -> Result<Vec<u8>, hansard_storage::CodecError> {
     let mut written = storage::segment_header(input)?;
     written.extend_from_slice(&input[written.len()..]);
@@ -80,7 +80,7 @@ fn records() -> Vec<Vec<u8>> {
     records
 }
 
-/// The first record; what follows it is another's.
+/// Checks the first record. The remaining bytes belong to later records.
 fn log_record(input: &[u8]) -> Verdict {
     one_form(input, |bytes| {
         let mut written = storage::log_record(bytes)?;
@@ -93,7 +93,7 @@ fn breaks() -> Vec<Vec<u8>> {
     vec![log(), [vec![0; 100], log(), vec![0; 4_096], log()].concat()]
 }
 
-/// Whatever is left after a break, each record in it is found once.
+/// The scan after a break in the log finds each remaining record only once.
 fn log_after_a_break(input: &[u8]) -> Verdict {
     const SMALLEST: usize = 32;
     match storage::records_after_a_break(input) {
@@ -126,7 +126,7 @@ fn mark_rows() -> Vec<Vec<u8>> {
     marks().into_iter().map(|mark| [7_u64.to_be_bytes().to_vec(), mark].concat()).collect()
 }
 
-/// A version and the store's id; the cluster's, once it is known.
+/// A version, the store's id and, once known, the cluster's id.
 fn store_rows() -> Vec<Vec<u8>> {
     vec![[&[1][..], &[7; 16]].concat(), [&[1][..], &[7; 16], &[9; 16]].concat()]
 }

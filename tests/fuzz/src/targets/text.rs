@@ -1,4 +1,4 @@
-//! Ids, tokens of pages and other words.
+//! Targets for ids, page tokens and other short text formats.
 
 use std::fmt::Display;
 use std::str::FromStr;
@@ -27,7 +27,7 @@ const fn words(name: &'static str, seeds: fn() -> Vec<Vec<u8>>, check: fn(&[u8])
     Target::new(name, seeds, check).shaped(Shape::Text(&[]))
 }
 
-/// Reads text and writes it; bytes that are no text are refused.
+/// Checks that parsing and formatting gives a stable text. Invalid UTF-8 counts as refused.
 fn again<E: Display>(input: &[u8], read: impl Fn(&str) -> Result<String, E>) -> Verdict {
     settles(input, |bytes| {
         let text = std::str::from_utf8(bytes).map_err(|error| error.to_string())?;
@@ -39,7 +39,7 @@ fn ids() -> Vec<Vec<u8>> {
     ["0123456789abcdef0123456789abcdef", "01234567-89AB-cdef-0123-456789abcdef"].map(Into::into).to_vec()
 }
 
-/// Both readers of ids read the same, and so do both writers.
+/// The two parsers of ids agree, and so do the two formatters.
 fn id(input: &[u8]) -> Verdict {
     let seen = again(input, |text| text.parse::<RoomId>().map(|room| room.to_string()))?;
     if let Ok(text) = std::str::from_utf8(input) {
@@ -63,12 +63,12 @@ fn proofs() -> Vec<Vec<u8>> {
     note.map(|note| format!("c2sp.org/tlog-proof@v1\nextra e30K\nindex 7\n{hash}{hash}\n{note}").into_bytes()).collect()
 }
 
-/// A proof is read again as it was written.
+/// A proof survives a round trip.
 fn proof(input: &[u8]) -> Verdict {
     again(input, |text| TlogProof::parse(text).map(|proof| proof.to_string()))
 }
 
-/// What is signed is the text as it was read, to the byte.
+/// A parsed checkpoint formats to exactly the bytes that were signed.
 fn checkpoint(input: &[u8]) -> Verdict {
     let seen = again(input, |text| Note::parse(text).map(|note| note.to_string()))?;
     let note = std::str::from_utf8(input).ok().and_then(|text| Note::parse(text).ok());
@@ -78,7 +78,7 @@ fn checkpoint(input: &[u8]) -> Verdict {
     Ok(seen)
 }
 
-/// What a client takes for a request id, a router does, and the other way round.
+/// Clients and routers accept the same request ids.
 fn request_id(input: &[u8]) -> Verdict {
     let seen = again(input, |text| RequestId::from_str(text).map(|id| id.to_string()))?;
     if let Ok(text) = std::str::from_utf8(input) {
@@ -106,7 +106,7 @@ fn traceparent(input: &[u8]) -> Verdict {
     again(input, |text| runtime::traceparent(text).ok_or("no traceparent"))
 }
 
-/// A filter, and below it a change, as the company's directory sends them.
+/// A SCIM filter and, on the next line, a patch, as the company's directory sends them.
 fn directories() -> Vec<Vec<u8>> {
     let change = r#"{"Operations":[{"op":"Replace","path":"emails[type eq \"work\"].value","value":"a"},{"op":"add","value":{"name.givenName":"A","active":"False"}}]}"#;
     vec![format!("userName eq \"ann\" and emails[type eq \"work\"].value eq \"a\"\n{change}").into_bytes()]

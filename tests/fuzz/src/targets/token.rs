@@ -1,4 +1,4 @@
-//! Tokens, and the keys that they are checked with.
+//! Targets for tokens and the key sets that verify them.
 
 use std::sync::LazyLock;
 
@@ -12,7 +12,7 @@ pub(super) const TARGETS: [Target; 2] = [
     Target::new("token/jwks", key_sets, key_set).shaped(Shape::Text(&WORDS)).allowed(64 << 10, 1_024),
 ];
 
-/// Among them the headers `{"alg":"none"}` and `{"alg":"HS256","kid":"ed"}`, and claims of somebody else.
+/// The dictionary includes the headers `{"alg":"none"}` and `{"alg":"HS256","kid":"ed"}`, and another user's claims.
 const WORDS: [&str; 12] = [
     "eyJhbGciOiJub25lIn0",
     "eyJhbGciOiJIUzI1NiIsImtpZCI6ImVkIn0",
@@ -31,7 +31,7 @@ const WORDS: [&str; 12] = [
 const JWKS: &str = include_str!("../../corpus/jwks.json");
 const TOKENS: &str = include_str!("../../corpus/tokens.txt");
 
-/// Within the tokens' time.
+/// A time at which the corpus tokens are valid.
 const NOW_US: i64 = 1_900_000_000_000_000;
 
 fn verifier() -> &'static Verifier {
@@ -44,7 +44,7 @@ fn tokens() -> Vec<Vec<u8>> {
     TOKENS.lines().map(|token| token.as_bytes().to_vec()).collect()
 }
 
-/// Only what was signed is believed: a token that is admitted begins as one of those that were signed, up to the signature.
+/// An accepted token has the same header and claims as one of the signed tokens.
 fn token(input: &[u8]) -> Verdict {
     let Ok(text) = std::str::from_utf8(input) else { return Ok(Seen::Refused) };
     match verifier().check(text, NOW_US) {
@@ -62,7 +62,7 @@ fn key_sets() -> Vec<Vec<u8>> {
     vec![JWKS.as_bytes().to_vec()]
 }
 
-/// Ids of keys that are taken stand in the set.
+/// The id of every accepted key occurs in the input.
 fn key_set(input: &[u8]) -> Verdict {
     let verifier = match Verifier::new(input, "https://id", "hansard") {
         Ok(verifier) => verifier,
