@@ -32,24 +32,24 @@ def crates() -> tuple[str, list[dict[str, object]]]:
     """
     tree = ["cargo", "tree", "--locked", "-p", PACKAGE, "-e", "normal,no-proc-macro", "--prefix", "none", "--no-dedupe"]
     lines = subprocess.run([*tree, "-f", "{p}|{l}"], cwd=ROOT, check=True, capture_output=True, text=True).stdout.splitlines()
-    found = {re.fullmatch(r"(\S+) v(\S+)( \(.*\))?\|(.*)", line).groups() for line in lines}
-    (version,) = {version for name, version, _, _ in found if name == PACKAGE}
+    packages = {re.fullmatch(r"(\S+) v(\S+)( \(.*\))?\|(.*)", line).groups() for line in lines}
+    (version,) = {version for name, version, _, _ in packages if name == PACKAGE}
     # Crates with a path belong to this workspace.
-    return version, [component("cargo", name, number, licence) for name, number, path, licence in sorted(found, key=str) if not path]
+    return version, [component("cargo", name, number, licence) for name, number, path, licence in sorted(packages, key=str) if not path]
 
 
-def scripts() -> list[dict[str, object]]:
+def web_libraries() -> list[dict[str, object]]:
     """Returns the third-party libraries in the built web client, as listed by its build."""
-    known = json.loads((ROOT / "web/package-lock.json").read_text(encoding="utf-8"))["packages"]
+    locked = json.loads((ROOT / "web/package-lock.json").read_text(encoding="utf-8"))["packages"]
     built = re.findall(r"^(\S+) (\S+)\n={9,}$", (ROOT / "web/dist/licences.txt").read_text(encoding="utf-8"), re.MULTILINE)
-    return [component("npm", name, version, known[f"node_modules/{name}"]["license"]) for name, version in built]
+    return [component("npm", name, version, locked[f"node_modules/{name}"]["license"]) for name, version in built]
 
 
 def main() -> None:
     version, components = crates()
     program = {"type": "application", "name": "hansard", "version": version, "licenses": [{"expression": "Apache-2.0"}]}
     bom = {"bomFormat": "CycloneDX", "specVersion": "1.5", "version": 1, "metadata": {"component": program}}
-    print(json.dumps({**bom, "components": components + scripts()}, indent=1))
+    print(json.dumps({**bom, "components": components + web_libraries()}, indent=1))
 
 
 if __name__ == "__main__":

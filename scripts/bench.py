@@ -32,7 +32,7 @@ IDLE_SECONDS = 3 * SECONDS
 NUMBER = r"(\d[\d,]*(?:\.\d+)?)"
 
 # The metrics of an append load: the key in the report, the column title, and the number of decimal places.
-FIGURES = [
+METRICS = [
     ("server_cpu_us_per_message", "server CPU us per message", 1),
     ("client_cpu_us_per_message", "of the load itself", 1),
     ("rate", "acked per second", 0),
@@ -42,14 +42,14 @@ FIGURES = [
     ("messages_per_flush", "messages per device flush", 1),
 ]
 # The names that another system's output may use for each metric. Seconds per million equal microseconds per message.
-NAMES = {
+METRIC_ALIASES = {
     "server_cpu_us_per_message": ["server_cpu_us_per_message", "srv_cpu_s_per_1m", "server CPU us per message",
                                   "server CPU s/1M"],
     "rate": ["rate", "acked per second", "msgs/s"],
     "ack_p99_ms": ["ack_p99_ms", "p99_ms", "p99 ms"],
 }
 # The other benchmarks: the row title, the load's arguments, and a template that formats its report.
-OTHERS = [
+OTHER_BENCHMARKS = [
     ("pages of 100, 32 readers, 64 rooms of 2,000 messages", "history --rooms 64 --messages 2000",
      ("{pages_per_second:,.0f} pages/s, server CPU {server_cpu_us_per_page:,.0f} us a page, p50 {forwards_p50_ms:.1f} and "
      "p99 {forwards_p99_ms:.1f} ms forwards, {backwards_p50_ms:.1f} and {backwards_p99_ms:.1f} ms backwards")),
@@ -68,7 +68,7 @@ OTHERS = [
 ]
 
 
-def load(arguments):
+def run_load(arguments):
     """Runs a load on its own cluster and returns the report. Exits if the load fails, for example by losing a message.
     """
     # Use the checkout's disk, because an in-memory file system makes fsync free.
@@ -76,10 +76,10 @@ def load(arguments):
         command = [HANSARD, "load", *arguments.split(), "--dev", "--data", data, "--output", "json"]
         if "--seconds" not in command:
             command += ["--seconds", str(SECONDS)]
-        done = subprocess.run(command, capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        sys.exit(f"{done.stdout}{done.stderr}bench: {' '.join(command)} failed")
-    report = json.loads(done.stdout)
+        result = subprocess.run(command, capture_output=True, text=True, check=False)
+    if result.returncode != 0:
+        sys.exit(f"{result.stdout}{result.stderr}bench: {' '.join(command)} failed")
+    report = json.loads(result.stdout)
     # Totals for all nodes. Messages and fsyncs are counted over the same interval, which is longer than the rate's.
     if report.get("fsyncs_per_second") and "messages" in report:
         report["messages_per_flush"] = report["messages"] / (report["fsyncs_per_second"] * report["measured_seconds"])
@@ -87,32 +87,32 @@ def load(arguments):
 
 
 def repeated(arguments):
-    return [load(arguments) for _ in range(TURNS)]
+    return [run_load(arguments) for _ in range(TURNS)]
 
 
-def beside(command):
+def run_other_system(command):
     """Runs another system's benchmark, copies its output to stderr, and returns its metrics under Hansard's names."""
-    done = subprocess.run(["bash", "-c", command], stdout=subprocess.PIPE, text=True, check=False)
-    sys.stderr.write(done.stdout)
-    if done.returncode != 0:
+    result = subprocess.run(["bash", "-c", command], stdout=subprocess.PIPE, text=True, check=False)
+    sys.stderr.write(result.stdout)
+    if result.returncode != 0:
         sys.exit(f"bench: command failed: {command}")
-    found = {name: figure(done.stdout, aliases) for name, aliases in NAMES.items()}
-    return {name: value for name, value in found.items() if value is not None}
+    metrics = {name: parse_metric(result.stdout, aliases) for name, aliases in METRIC_ALIASES.items()}
+    return {name: value for name, value in metrics.items() if value is not None}
 
 
-def figure(said, aliases):
+def parse_metric(output, aliases):
     """Returns the median of all `name: value` pairs in the output, or else the first number in a table column of that
     name.
     """
-    values = [found for name in aliases for found in re.findall(rf"(?<!\w){re.escape(name)}[\"']?[:=]? ?{NUMBER}", said)]
+    values = [match for name in aliases for match in re.findall(rf"(?<!\w){re.escape(name)}[\"']?[:=]? ?{NUMBER}", output)]
     if values:
         return statistics.median(map(number, values))
-    rows = [[cell.strip() for cell in row.split("|")[1:-1]] for row in said.splitlines() if row.startswith("|")]
-    for at, titles in enumerate(rows):
+    rows = [[cell.strip() for cell in row.split("|")[1:-1]] for row in output.splitlines() if row.startswith("|")]
+    for index, titles in enumerate(rows):
         column = next((titles.index(name) for name in aliases if name in titles), None)
         if column is not None:
-            below = [re.match(NUMBER, row[column]) for row in rows[at + 1 :] if len(row) == len(titles)]
-            return next((number(found[1]) for found in below if found), None)
+            below = [re.match(NUMBER, row[column]) for row in rows[index + 1 :] if len(row) == len(titles)]
+            return next((number(match[1]) for match in below if match), None)
     return None
 
 
@@ -129,83 +129,83 @@ def cell(values, digits):
     return text if len(values) == 1 else f"{text} ({min(values):,.{digits}f}–{max(values):,.{digits}f})"
 
 
-def line(*cells):
+def print_row(*cells):
     print("| " + " | ".join(cells) + " |", flush=True)
 
 
-def head(*cells):
-    line(*cells)
+def print_header(*cells):
+    print_row(*cells)
     print("|" + "---|" * len(cells), flush=True)
 
 
-def append(what, reports):
-    figures = [cell([report.get(name) for report in reports], digits) for name, _, digits in FIGURES]
-    broken = [str(sum(report[name] for report in reports)) for name in ("lost", "duplicated", "reordered")]
-    line(what, *figures, ", ".join(broken))
+def print_append_row(label, reports):
+    cells = [cell([report.get(name) for report in reports], digits) for name, _, digits in METRICS]
+    errors = [str(sum(report[name] for report in reports)) for name in ("lost", "duplicated", "reordered")]
+    print_row(label, *cells, ", ".join(errors))
 
 
 def compare(ours, theirs):
     print("\nMedians of turns:\n")
-    head("", "ours", "the other's", "ratio")
-    for name, title, digits in FIGURES:
-        here, there = ([report[name] for report in reports if report.get(name)] for reports in (ours, theirs))
-        if here and there:
-            ratio = statistics.median(here) / statistics.median(there)
-            line(title, cell(here, digits), cell(there, digits), f"{ratio:.2f}")
+    print_header("", "ours", "the other's", "ratio")
+    for name, title, digits in METRICS:
+        our_values, their_values = ([report[name] for report in reports if report.get(name)] for reports in (ours, theirs))
+        if our_values and their_values:
+            ratio = statistics.median(our_values) / statistics.median(their_values)
+            print_row(title, cell(our_values, digits), cell(their_values, digits), f"{ratio:.2f}")
 
 
-def memory(what, report):
+def print_memory(label, report):
     """Prints the nodes' memory usage at the end of the measurement."""
     nodes = [process["rss_bytes"] / 1e6 for process in report["processes"] if process["name"].startswith("node")]
-    line(f"memory of a node {what}", f"{cell(nodes, 0)} MB")
+    print_row(f"memory of a node {label}", f"{cell(nodes, 0)} MB")
 
 
 def paced_fanout():
     reports = repeated(PACED_FANOUT)
     names = ("delivery_p50_ms", "delivery_p99_ms", "server_cpu_us_per_delivery")
     p50, p99, cpu = (cell([report[name] for report in reports], 1) for name in names)
-    line("fan-out, 1,000 followers, 50 messages/s", f"p50 {p50}, p99 {p99} ms, server CPU {cpu} us a delivery")
+    print_row("fan-out, 1,000 followers, 50 messages/s", f"p50 {p50}, p99 {p99} ms, server CPU {cpu} us a delivery")
 
 
 def idle_node(shards):
     reports = repeated(f"connect --sessions 1 --shards {shards} --seconds {IDLE_SECONDS}")
     percent = cell([report.get("idle_node_cpu_percent") for report in reports], 2)
-    line(f"CPU of an idle node, {shards} shards", f"{percent} % of a core")
+    print_row(f"CPU of an idle node, {shards} shards", f"{percent} % of a core")
 
 
 def main():
-    head("load", *(title for _, title, _ in FIGURES), "lost, doubled, reordered")
+    print_header("load", *(title for _, title, _ in METRICS), "lost, doubled, reordered")
     command = os.environ.get("BESIDE")
     ours, theirs = [], []
     for _ in range(TURNS):
-        ours.append(load(STANDARD))
-        theirs += [beside(command)] if command else []
-    append("standard: 64 rooms, 64 publishers, 32 in flight", ours)
+        ours.append(run_load(STANDARD))
+        theirs += [run_other_system(command)] if command else []
+    print_append_row("standard: 64 rooms, 64 publishers, 32 in flight", ours)
     for rate in PACED_RATES:
-        append(f"paced: {rate:,} messages/s", repeated(f"{STANDARD} --rate {rate}"))
-    minutes = load(f"{STANDARD} --warmup 60 --seconds 60")
-    append("standard, the second minute of a cluster", [minutes])
-    append("one publisher, one in flight", [load("append --rooms 1 --publishers 1 --inflight 1 --bytes 200")])
-    append("48 shards", [load(f"{STANDARD} --shards 48")])
+        print_append_row(f"paced: {rate:,} messages/s", repeated(f"{STANDARD} --rate {rate}"))
+    second_minute = run_load(f"{STANDARD} --warmup 60 --seconds 60")
+    print_append_row("standard, the second minute of a cluster", [second_minute])
+    print_append_row("one publisher, one in flight", [run_load("append --rooms 1 --publishers 1 --inflight 1 --bytes 200")])
+    print_append_row("48 shards", [run_load(f"{STANDARD} --shards 48")])
     if os.environ.get("LARGE"):
         # The preloaded rows are compacted once, after the next flushes. The warm-up keeps that out of the measurement.
-        append("beside 1,000,000 rooms", [load(f"{STANDARD} --preload-rooms 1000000 --warmup 60")])
-        append("beside 10,000,000 messages", [load(f"{STANDARD} --preload-messages 10000000 --warmup 60")])
-        append("standard, at the end", [load(STANDARD)])
+        print_append_row("beside 1,000,000 rooms", [run_load(f"{STANDARD} --preload-rooms 1000000 --warmup 60")])
+        print_append_row("beside 10,000,000 messages", [run_load(f"{STANDARD} --preload-messages 10000000 --warmup 60")])
+        print_append_row("standard, at the end", [run_load(STANDARD)])
     if command:
         compare(ours, theirs)
     print()
-    head("load", "figure")
+    print_header("load", "figure")
     paced_fanout()
     for shards in IDLE_SHARDS:
         idle_node(shards)
-    for what, arguments, template in OTHERS:
-        report = load(arguments)
-        line(what, template.format(**report))
-    for what, result in bench_evidence.figures(HANSARD, 1_000_000):
-        line(what, result)
-    memory("at rest, with those sessions", report)
-    memory("after two minutes of the standard load", minutes)
+    for label, arguments, template in OTHER_BENCHMARKS:
+        report = run_load(arguments)
+        print_row(label, template.format(**report))
+    for label, result in bench_evidence.rows(HANSARD, 1_000_000):
+        print_row(label, result)
+    print_memory("at rest, with those sessions", report)
+    print_memory("after two minutes of the standard load", second_minute)
 
 
 # Ctrl-C also reaches the running load, which stops its cluster cleanly and fails. That failure exits this script.

@@ -14,23 +14,23 @@ ENTRIES = re.compile(r"is complete and verified: (\d+) entries")
 
 def run(command):
     """Runs a command, and returns its output and its duration in seconds."""
-    begun = time.monotonic()
-    done = subprocess.run([str(part) for part in command], capture_output=True, text=True, check=False)
-    if done.returncode != 0:
-        sys.exit(f"{done.stdout}{done.stderr}bench: {' '.join(map(str, command))} failed")
-    return done.stdout, time.monotonic() - begun
+    start = time.monotonic()
+    result = subprocess.run([str(part) for part in command], capture_output=True, text=True, check=False)
+    if result.returncode != 0:
+        sys.exit(f"{result.stdout}{result.stderr}bench: {' '.join(map(str, command))} failed")
+    return result.stdout, time.monotonic() - start
 
 
-def verified(hansard, folder):
+def measure_verification(hansard, folder):
     """Runs `hansard audit verify`, and returns the entries verified per CPU second and the number of entries."""
     before = resource.getrusage(resource.RUSAGE_CHILDREN)
-    said, _ = run([hansard, "audit", "verify", folder])
+    output, _ = run([hansard, "audit", "verify", folder])
     after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    entries = int(ENTRIES.search(said)[1])
+    entries = int(ENTRIES.search(output)[1])
     return entries / (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime), entries
 
 
-def figures(hansard, messages):
+def rows(hansard, messages):
     """Yields table rows as (label, result)."""
     with tempfile.TemporaryDirectory(prefix="bench.", dir=".") as folder:
         data, ready, export = (pathlib.Path(folder, name) for name in ("data", "ready", "export"))
@@ -50,7 +50,7 @@ def figures(hansard, messages):
         shards = json.loads((export / "manifest.json").read_text())["shards"].values()
         lines = sum(shard["lines"] for shard in shards)
         yield f"export of {lines:,} entries as JSON Lines, with proofs", f"{lines / seconds:,.0f} entries/s"
-        rate, _ = verified(hansard, export)
+        rate, _ = measure_verification(hansard, export)
         yield "the same verified, on one core", f"{rate:,.0f} entries/s"
-        rate, entries = verified(hansard, data / "node1")
+        rate, entries = measure_verification(hansard, data / "node1")
         yield f"a stopped node's folder of {entries:,} entries verified, on one core", f"{rate:,.0f} entries/s"

@@ -27,5 +27,5 @@ class MovedCheckout(unittest.TestCase):
         for name in ("first", "second"):
             checkout = checkout.rename(folder / name)
             command = [checkout / "scripts/cargo.sh", "test"]
-            done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
-            self.assertIn("ok. 1 passed", done.stdout, done.stderr)
+            result = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
+            self.assertIn("ok. 1 passed", result.stdout, result.stderr)

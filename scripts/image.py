@@ -23,29 +23,29 @@ VARIABLES = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/b
 def last_stage(text: str) -> list[tuple[str, str]]:
     """Returns the instructions of the Dockerfile's last stage, starting with FROM."""
     lines = "\n".join(line for line in text.splitlines() if not line.startswith("#")).replace("\\\n", "").splitlines()
-    found = [(name, rest.strip()) for name, _, rest in (line.partition(" ") for line in lines if line)]
-    return found[max(at for at, (name, _) in enumerate(found) if name == "FROM") :]
+    instructions = [(name, arguments.strip()) for name, _, arguments in (line.partition(" ") for line in lines if line)]
+    return instructions[max(index for index, (name, _) in enumerate(instructions) if name == "FROM") :]
 
 
 def main(root: pathlib.Path, built: pathlib.Path) -> None:
     """Executes the instructions. Exits on an unsupported instruction."""
-    start = {"USER": "0:0", "WORKDIR": "/"}
-    for name, rest in last_stage(DOCKERFILE.read_text(encoding="utf-8")):
-        if name == "FROM" and rest == BASE:
+    config = {"USER": "0:0", "WORKDIR": "/"}
+    for name, arguments in last_stage(DOCKERFILE.read_text(encoding="utf-8")):
+        if name == "FROM" and arguments == BASE:
             continue
         if name == "RUN":
-            done = subprocess.run(["chroot", root, "sh", "-c", rest], env=VARIABLES, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-            if done.returncode:
-                sys.exit(f"image.py: {rest}: {done.stdout}{done.stderr}")
-        elif name == "COPY" and rest.startswith("--from="):
-            source, target = (path.lstrip("/") for path in rest.split()[1:])
+            result = subprocess.run(["chroot", root, "sh", "-c", arguments], env=VARIABLES, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+            if result.returncode:
+                sys.exit(f"image.py: {arguments}: {result.stdout}{result.stderr}")
+        elif name == "COPY" and arguments.startswith("--from="):
+            source, target = (path.lstrip("/") for path in arguments.split()[1:])
             os.makedirs((root / target).parent, exist_ok=True)
             shutil.copy(built / source, root / target)
         elif name in ("USER", "WORKDIR", "ENTRYPOINT"):
-            start[name] = rest
+            config[name] = arguments
         elif name not in ("STOPSIGNAL", "CMD"):
-            sys.exit(f"image.py: unsupported Dockerfile instruction: {name} {rest}")
-    print(start["USER"], start["WORKDIR"], *json.loads(start["ENTRYPOINT"]), sep="\n")
+            sys.exit(f"image.py: unsupported Dockerfile instruction: {name} {arguments}")
+    print(config["USER"], config["WORKDIR"], *json.loads(config["ENTRYPOINT"]), sep="\n")
 
 
 if __name__ == "__main__":

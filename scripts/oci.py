@@ -22,46 +22,46 @@ import typing
 
 MANIFEST = "application/vnd.oci.image.manifest.v1+json"
 # The content of these paths comes from the build machine or from testing the image, so it is left out.
-EMPTY = ("proc", "sys", "dev", "run", "tmp")
-LEFT_OUT = ("etc/resolv.conf", "etc/hostname")
+EMPTIED_FOLDERS = ("proc", "sys", "dev", "run", "tmp")
+EXCLUDED_FILES = ("etc/resolv.conf", "etc/hostname")
 
 Json = dict[str, typing.Any]
 
 
-class Hashed(io.RawIOBase):
+class HashingWriter(io.RawIOBase):
     """A writer that computes the SHA-256 of the bytes passing through it."""
 
-    def __init__(self, to: typing.BinaryIO) -> None:
-        self.to, self.sha = to, hashlib.sha256()
+    def __init__(self, output: typing.BinaryIO) -> None:
+        self.output, self.sha = output, hashlib.sha256()
 
     def write(self, data: typing.Any) -> int:
         self.sha.update(data)
-        return self.to.write(data)
+        return self.output.write(data)
 
     def digest(self) -> str:
         return f"sha256:{self.sha.hexdigest()}"
 
 
-def write_layer(root: pathlib.Path, to: typing.BinaryIO, level: int) -> tuple[str, str]:
+def write_layer(root: pathlib.Path, output: typing.BinaryIO, level: int) -> tuple[str, str]:
     """Writes the root's files as one layer. Returns the layer's compressed and uncompressed digests."""
-    stored = Hashed(to)
+    stored = HashingWriter(output)
     with gzip.GzipFile(fileobj=stored, mode="wb", compresslevel=level, mtime=0, filename="") as packed:
-        unpacked = Hashed(typing.cast(typing.BinaryIO, packed))
+        unpacked = HashingWriter(typing.cast(typing.BinaryIO, packed))
         with tarfile.open(fileobj=typing.cast(typing.BinaryIO, unpacked), mode="w|", format=tarfile.PAX_FORMAT) as tar:
             for folder, folders, names in os.walk(root):
-                within = os.path.relpath(folder, root)
-                if within in EMPTY:
+                relative = os.path.relpath(folder, root)
+                if relative in EMPTIED_FOLDERS:
                     folders.clear()
                     continue
                 for name in sorted(folders + names):
-                    path = os.path.normpath(os.path.join(within, name))
-                    if path not in LEFT_OUT:
+                    path = os.path.normpath(os.path.join(relative, name))
+                    if path not in EXCLUDED_FILES:
                         tar.add(os.path.join(folder, name), path, recursive=False)
     return stored.digest(), unpacked.digest()
 
 
 def main(root: pathlib.Path, tag: str, archive: pathlib.Path, level: int = 6) -> None:
-    user, place, *entry = sys.stdin.read().splitlines()
+    user, workdir, *entry = sys.stdin.read().splitlines()
     architecture = subprocess.run(["dpkg", "--print-architecture"], stdout=subprocess.PIPE, check=True, text=True).stdout.strip()
     with tempfile.TemporaryFile() as layer, tarfile.open(archive, "w") as tar:
         stored, unpacked = write_layer(root, layer, level)
@@ -78,19 +78,19 @@ def main(root: pathlib.Path, tag: str, archive: pathlib.Path, level: int = 6) ->
             add(f"blobs/sha256/{digest}", io.BytesIO(text))
             return {"mediaType": kind, "digest": f"sha256:{digest}", "size": len(text)}
 
-        def place_of(digest: str) -> str:
+        def blob_path(digest: str) -> str:
             return f"blobs/{digest.replace(':', '/')}"
 
-        add(place_of(stored), layer)
-        start = {"User": user, "WorkingDir": place, "Entrypoint": entry, "Cmd": ["--help"], "StopSignal": "SIGTERM"}
-        start["Env"] = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
-        image = {"architecture": architecture, "os": "linux", "config": start, "rootfs": {"type": "layers", "diff_ids": [unpacked]}}
+        add(blob_path(stored), layer)
+        run_config = {"User": user, "WorkingDir": workdir, "Entrypoint": entry, "Cmd": ["--help"], "StopSignal": "SIGTERM"}
+        run_config["Env"] = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
+        image = {"architecture": architecture, "os": "linux", "config": run_config, "rootfs": {"type": "layers", "diff_ids": [unpacked]}}
         config = blob("application/vnd.oci.image.config.v1+json", image)
         packed = {"mediaType": "application/vnd.oci.image.layer.v1.tar+gzip", "digest": stored, "size": layer.tell()}
         manifest = blob(MANIFEST, {"schemaVersion": 2, "mediaType": MANIFEST, "config": config, "layers": [packed]})
         names = {"org.opencontainers.image.ref.name": tag.split(":")[1], "io.containerd.image.name": f"docker.io/library/{tag}"}
         index = {"schemaVersion": 2, "manifests": [{**manifest, "annotations": names}]}
-        docker = [{"Config": place_of(config["digest"]), "RepoTags": [tag], "Layers": [place_of(stored)]}]
+        docker = [{"Config": blob_path(config["digest"]), "RepoTags": [tag], "Layers": [blob_path(stored)]}]
         for name, value in {"oci-layout": {"imageLayoutVersion": "1.0.0"}, "index.json": index, "manifest.json": docker}.items():
             add(name, io.BytesIO(json.dumps(value).encode()))
 

@@ -35,9 +35,9 @@ def failed(results: list[Result]) -> bool:
 
 def with_build(plan: Plan) -> Plan:
     """Inserts the build before the first stage that needs it, so that no compiler runs beside a test."""
-    for at, (stage, suites) in enumerate(plan):
+    for index, (stage, suites) in enumerate(plan):
         if stage.make != "lint" and not all(suite.own_build for suite in suites):
-            return [*plan[:at], (Stage("build", gate=True), [BUILD]), *plan[at:]]
+            return [*plan[:index], (Stage("build", gate=True), [BUILD]), *plan[index:]]
     return plan
 
 
@@ -68,22 +68,22 @@ def plan_for(names: list[str], stages: list[Stage], suites: list[Suite]) -> Plan
     return [known[name] for name in names]
 
 
-def run_nightly(suites: list[Suite], wanted: str = "", seed: str = "") -> list[Result]:
+def run_nightly(suites: list[Suite], requested: str = "", seed: str = "") -> list[Result]:
     """Runs nightly parts, and records each when it ends."""
     names = list(dict.fromkeys(suite.nightly for suite in suites if suite.nightly))
-    if wanted not in ("", "all", *names):
-        sys.exit(f"There is no nightly part {wanted!r}. Choose from: all, {', '.join(names)}")
+    if requested not in ("", "all", *names):
+        sys.exit(f"There is no nightly part {requested!r}. Choose from: all, {', '.join(names)}")
     if seed and not (seed.isdecimal() and int(seed) < SEED_LIMIT):
         sys.exit(f"SEED must be a number below {SEED_LIMIT}, as in tests/nightly.tsv")
     seed = os.environ["NIGHTLY_SEED"] = str(int(seed) if seed else random.randrange(1, SEED_LIMIT))
     parts = nightly.by_urgency(names, nightly.read(nightly.FILE))
     commit = subprocess.check_output(["git", "rev-parse", "--short=7", "HEAD"], cwd=table.ROOT, text=True).strip()
     results = []
-    for part in parts if wanted == "all" else [wanted or parts[0]]:
+    for part in parts if requested == "all" else [requested or parts[0]]:
         members = [suite for suite in suites if suite.nightly == part]
-        ran = run_plan(with_build([(Stage(f"{part}, seed {seed}"), members)]), suites)
-        nightly.record(nightly.FILE, part, commit, seed, ran)
-        results += ran
+        part_results = run_plan(with_build([(Stage(f"{part}, seed {seed}"), members)]), suites)
+        nightly.record(nightly.FILE, part, commit, seed, part_results)
+        results += part_results
     return results
 
 

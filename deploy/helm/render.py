@@ -38,10 +38,10 @@ PARTS = {
 }
 # The file attachment components, which patch each other's objects: without a scanner, with clamd, and with an ICAP
 # scanner.
-FILES = ["files", "antivirus", "icap"]
+FILE_COMPONENTS = ["files", "antivirus", "icap"]
 MONITORING = ["pod-monitor.yaml", "rules.yaml", "dashboards/hansard.json", "dashboards/hansard-nodes.json", "dashboards/hansard-offices.json"]
 # Values that are passed to Kubernetes unchanged, so the schema accepts any object.
-FREE = {"resources", "nodeSelector", "affinity", "annotations"}
+FREE_FORM = {"resources", "nodeSelector", "affinity", "annotations"}
 SETTINGS = {"nodes": "node", "routers": "router", "digest": "digest", "push": "push"}
 
 Json = dict[str, typing.Any]
@@ -53,17 +53,17 @@ def build(kubectl: str, *components: str) -> dict[tuple[str, str], Json]:
     """
     with tempfile.TemporaryDirectory() as folder:
         used = [os.path.relpath(K8S / "components" / component, os.path.realpath(folder)) for component in components]
-        of = {"resources": [os.path.relpath(K8S / "base", os.path.realpath(folder))], "components": used}
-        (pathlib.Path(folder) / "kustomization.yaml").write_text(json.dumps(of), encoding="utf-8")
+        kustomization = {"resources": [os.path.relpath(K8S / "base", os.path.realpath(folder))], "components": used}
+        (pathlib.Path(folder) / "kustomization.yaml").write_text(json.dumps(kustomization), encoding="utf-8")
         built = subprocess.run([kubectl, "kustomize", folder], stdout=subprocess.PIPE, check=True, text=True).stdout
     # Remove the hash from ConfigMap names. The chart uses an annotation to restart pods when settings change.
-    named = re.sub(r"\b(hansard-(?:node|router))-[0-9a-z]{10}$", r"\1", built, flags=re.MULTILINE)
-    objects = {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(named)}
-    return {key: one for key, one in objects.items() if key[0] != "Namespace" and key[1] != "hansard-alerts"}
+    without_hashes = re.sub(r"\b(hansard-(?:node|router))-[0-9a-z]{10}$", r"\1", built, flags=re.MULTILINE)
+    objects = {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in yaml.safe_load_all(without_hashes)}
+    return {key: manifest for key, manifest in objects.items() if key[0] != "Namespace" and key[1] != "hansard-alerts"}
 
 
-def written(objects: typing.Iterable[Json]) -> str:
-    return "---\n".join(yaml.safe_dump(one, sort_keys=False, width=200) for one in objects)
+def to_yaml(objects: typing.Iterable[Json]) -> str:
+    return "---\n".join(yaml.safe_dump(manifest, sort_keys=False, width=200) for manifest in objects)
 
 
 def settings_schema(program: str) -> Json:
@@ -76,13 +76,13 @@ def settings_schema(program: str) -> Json:
     return {"type": "object", "additionalProperties": False, "properties": {f"HANSARD_{name.upper()}": text for name in names}}
 
 
-def schema(values: Json, above: str = "") -> Json:
+def schema(values: Json, parent: str = "") -> Json:
     """Returns a schema that accepts only the keys of `values.yaml`, with the same types."""
     properties: Json = {}
     for key, value in values.items():
         if key == "settings":
-            properties[key] = settings_schema(SETTINGS[above])
-        elif key in FREE:
+            properties[key] = settings_schema(SETTINGS[parent])
+        elif key in FREE_FORM:
             properties[key] = {"type": "object"}
         elif isinstance(value, dict):
             properties[key] = schema(value, key)
@@ -96,35 +96,35 @@ def files(kubectl: str) -> dict[pathlib.Path, str]:
     """Returns the content of every generated file, by path."""
     base, plain = build(kubectl), build(kubectl, "tls-at-ingress")
     components = K8S / "components"
-    made = {
-        "base.yaml": written(base.values()),
-        "tls-at-ingress.yaml": written(one for key, one in plain.items() if one != base[key]),
+    contents = {
+        "base.yaml": to_yaml(base.values()),
+        "tls-at-ingress.yaml": to_yaml(manifest for key, manifest in plain.items() if manifest != base[key]),
     }
     for part, names in PARTS.items():
-        made[f"{part}.yaml"] = "---\n".join((components / name).read_text(encoding="utf-8") for name in names)
-    for part in FILES:
-        made[f"{part}.yaml"] = written(one for key, one in build(kubectl, part).items() if key not in base)
+        contents[f"{part}.yaml"] = "---\n".join((components / name).read_text(encoding="utf-8") for name in names)
+    for part in FILE_COMPONENTS:
+        contents[f"{part}.yaml"] = to_yaml(manifest for key, manifest in build(kubectl, part).items() if key not in base)
     for name in MONITORING:
-        made[name.split("/")[-1]] = (components / "monitoring" / name).read_text(encoding="utf-8")
-    found = {CHART / "files" / name: text for name, text in made.items()}
+        contents[name.split("/")[-1]] = (components / "monitoring" / name).read_text(encoding="utf-8")
+    by_path = {CHART / "files" / name: text for name, text in contents.items()}
     values = schema(yaml.safe_load((CHART / "values.yaml").read_text(encoding="utf-8")))
     # Helm adds this value when the chart is used as a subchart.
     values["properties"]["global"] = {}
-    found[CHART / "values.schema.json"] = json.dumps({"$schema": "http://json-schema.org/draft-07/schema#", **values}, indent=1) + "\n"
-    return found
+    by_path[CHART / "values.schema.json"] = json.dumps({"$schema": "http://json-schema.org/draft-07/schema#", **values}, indent=1) + "\n"
+    return by_path
 
 
 def main(kubectl: str, *options: str) -> int:
-    wanted = files(kubectl)
-    there = {path for path in (CHART / "files").iterdir()} | {CHART / "values.schema.json"}
+    expected = files(kubectl)
+    existing = {path for path in (CHART / "files").iterdir()} | {CHART / "values.schema.json"}
     if "--check" in options:
-        stale = [path for path in there | set(wanted) if not path.exists() or path.read_text(encoding="utf-8") != wanted.get(path)]
+        stale = [path for path in existing | set(expected) if not path.exists() or path.read_text(encoding="utf-8") != expected.get(path)]
         for path in sorted(stale):
             print(f"{path.relative_to(DEPLOY)} is out of date: run deploy/helm/render.sh", file=sys.stderr)
         return int(bool(stale))
-    for path in there - set(wanted):
+    for path in existing - set(expected):
         path.unlink()
-    for path, text in wanted.items():
+    for path, text in expected.items():
         path.write_text(text, encoding="utf-8")
     return 0
 

@@ -18,24 +18,24 @@ Objects = dict[tuple[str, str], dict[str, typing.Any]]
 def read(path: str) -> Objects:
     """Returns the objects in a YAML file, by kind and name."""
     with open(path, encoding="utf-8") as file:
-        return {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(file) if one}
+        return {(manifest["kind"], manifest["metadata"]["name"]): manifest for manifest in yaml.safe_load_all(file) if manifest}
 
 
 def main(base: str, kustomize: str, helm: str) -> int:
-    before, wanted, there = read(base), read(kustomize), read(helm)
-    for (kind, _), one in there.items():
+    base_objects, expected, actual = read(base), read(kustomize), read(helm)
+    for (kind, _), manifest in actual.items():
         if kind == "Deployment":
             # Only Helm can compute this annotation, which restarts a pod when its values change.
-            pod = one["spec"]["template"]["metadata"]
+            pod = manifest["spec"]["template"]["metadata"]
             pod["annotations"].pop("checksum/settings", None)
             if not pod["annotations"]:
                 del pod["annotations"]
-    added = wanted.keys() - before.keys()
-    others = {key for key in wanted.keys() ^ there.keys() if key[0] in ("Deployment", "NetworkPolicy", "CronJob")}
-    differ = sorted(others | {key for key in added if there.get(key) != wanted[key]})
-    for kind, name in differ:
+    added = expected.keys() - base_objects.keys()
+    unmatched = {key for key in expected.keys() ^ actual.keys() if key[0] in ("Deployment", "NetworkPolicy", "CronJob")}
+    different = sorted(unmatched | {key for key in added if actual.get(key) != expected[key]})
+    for kind, name in different:
         print(f"{kind} {name} is not the same in {kustomize} and {helm}", file=sys.stderr)
-    return int(bool(differ))
+    return int(bool(different))
 
 
 if __name__ == "__main__":

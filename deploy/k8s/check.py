@@ -10,9 +10,9 @@ import yaml
 SETTINGS_TABLES = pathlib.Path(__file__).parents[2] / "cli/src/settings"
 PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}, "push": {"health"}}
 # Third-party containers, and workers without a gRPC health service.
-OTHERS = {"clamd", "freshclam", "files", "search"}
+WITHOUT_GRPC = {"clamd", "freshclam", "files", "search"}
 # The DNS servers that pods must reach. Each has a destination (an address, or a namespace and pod labels) and a port.
-NAMES = {
+DNS_SERVERS = {
     "the cluster's DNS": (("kube-system", {"k8s-app": "kube-dns"}), 53),
     "NodeLocal DNSCache in pods": (("kube-system", {"k8s-app": "node-local-dns"}), 53),
     "NodeLocal DNSCache": ("169.254.20.10", 53),
@@ -24,7 +24,7 @@ NAMES = {
 }
 # Example destinations: one for buckets and identity providers, and one for the company's LDAP server.
 BUCKET = ("203.0.113.7", 443)
-DIRECTORY = ("203.0.113.7", 636)
+LDAP_SERVER = ("203.0.113.7", 636)
 # Destinations that no pod may reach. The metadata service has cloud credentials, and public DNS can leak data.
 METADATA = "the cloud's metadata service"
 FORBIDDEN = {METADATA: ("169.254.169.254", 80), "a public DNS server": ("8.8.8.8", 53)}
@@ -46,7 +46,7 @@ def pods(documents):
             yield document, document["spec"]["template"]["spec"]
 
 
-def named(documents, kind):
+def of_kind(documents, kind):
     return {document["metadata"]["name"]: document for document in documents if document["kind"] == kind}
 
 
@@ -83,17 +83,17 @@ def check_pod(owner, spec, configs, accounts):
 
 def check_container(name, container, configs):
     """Checks a container's privileges, probes and settings."""
-    rights = container.get("securityContext", {})
-    if rights.get("allowPrivilegeEscalation") is not False or rights.get("readOnlyRootFilesystem") is not True:
+    security = container.get("securityContext", {})
+    if security.get("allowPrivilegeEscalation") is not False or security.get("readOnlyRootFilesystem") is not True:
         yield f"{name}: the container must disable privilege escalation and use a read-only root filesystem"
-    if rights.get("capabilities", {}).get("drop") != ["ALL"]:
+    if security.get("capabilities", {}).get("drop") != ["ALL"]:
         yield f"{name}: drop all capabilities"
     if container["name"] == "files":
         for source in container.get("envFrom", []):
             imported = configs.get(source["configMapRef"]["name"], {}).get("data", {})
             for variable in sorted(set(imported) - settings("worker") - {"HANSARD_FILES"}):
                 yield f"{name}: hansard worker files has no setting {variable}"
-    if container["name"] in OTHERS:
+    if container["name"] in WITHOUT_GRPC:
         return
     for probe in ("startupProbe", "livenessProbe", "readinessProbe"):
         if "grpc" not in container.get(probe, {}):
@@ -111,11 +111,11 @@ def check_container(name, container, configs):
 
 def check_settings(name, container, config):
     """Checks that every setting exists and is set only once."""
-    own = [variable["name"] for variable in container["env"] if variable["name"].startswith("HANSARD_")]
-    for variable in sorted(set(own) | set(config)):
+    pod_variables = [variable["name"] for variable in container["env"] if variable["name"].startswith("HANSARD_")]
+    for variable in sorted(set(pod_variables) | set(config)):
         if variable not in settings(container["name"]):
             yield f"{name}: hansard {container['name']} has no setting {variable}"
-    for variable in sorted(set(own) & set(config)):
+    for variable in sorted(set(pod_variables) & set(config)):
         yield f"{name}: {variable} is set in the pod and in the ConfigMap"
     defined = set(config)
     for variable in container["env"]:
@@ -129,65 +129,65 @@ def check_settings(name, container, config):
             yield f"{name}: {path} is not mounted"
 
 
-def nodes(documents):
+def node_addresses(documents):
     """Yields the advertised address of every StatefulSet pod."""
-    for name, owner in named(documents, "StatefulSet").items():
+    for name, owner in of_kind(documents, "StatefulSet").items():
         env = owner["spec"]["template"]["spec"]["containers"][0]["env"]
-        told = next((variable["value"] for variable in env if variable["name"] == "HANSARD_ADVERTISE"), "")
+        advertised = next((variable["value"] for variable in env if variable["name"] == "HANSARD_ADVERTISE"), "")
         for ordinal in range(owner["spec"]["replicas"]):
-            yield told.replace("$(HANSARD_NAME)", f"{name}-{ordinal}")
+            yield advertised.replace("$(HANSARD_NAME)", f"{name}-{ordinal}")
 
 
-def are_elsewhere(documents, addresses):
+def are_in_other_offices(documents, addresses):
     """Returns whether all addresses are of nodes in other offices: they share the external domain of this office's
     nodes.
     """
-    outside = {host.split(".", 1)[1] for host in nodes(documents) if "." in host} - {"hansard-node:7400"}
-    return all(address.split(".", 1)[-1] in outside for address in addresses)
+    external_domains = {host.split(".", 1)[1] for host in node_addresses(documents) if "." in host} - {"hansard-node:7400"}
+    return all(address.split(".", 1)[-1] in external_domains for address in addresses)
 
 
-def check_founding(documents):
+def check_bootstrap(documents):
     """Checks that all seeds exist, and that their number equals `bootstrap_expect`."""
-    configs = named(documents, "ConfigMap").values()
+    configs = of_kind(documents, "ConfigMap").values()
     settings = next(config["data"] for config in configs if "HANSARD_SEEDS" in config["data"])
-    hosts = set(nodes(documents))
+    hosts = set(node_addresses(documents))
     seeds = settings["HANSARD_SEEDS"].split(",")
-    if not hosts & set(seeds) or not are_elsewhere(documents, set(seeds) - hosts):
+    if not hosts & set(seeds) or not are_in_other_offices(documents, set(seeds) - hosts):
         yield f"some of the seeds {seeds} are not pods of these StatefulSets"
     if int(settings["HANSARD_BOOTSTRAP_EXPECT"]) != len(seeds):
         yield "HANSARD_BOOTSTRAP_EXPECT must be the number of seeds"
 
 
-def check_nodes_named(documents):
+def check_node_addresses(documents):
     """Checks that the node addresses given to routers and workers exist."""
-    hosts = {*nodes(documents), *(f"{name}:7400" for name in named(documents, "Service"))}
-    for name, config in named(documents, "ConfigMap").items():
-        told = config["data"].get("HANSARD_NODES") or config["data"].get("NODES", "")
-        lost = set(filter(None, told.split(","))) - hosts
-        if not are_elsewhere(documents, lost):
-            yield f"ConfigMap {name}: {lost} are neither pods of these StatefulSets nor Services"
+    hosts = {*node_addresses(documents), *(f"{name}:7400" for name in of_kind(documents, "Service"))}
+    for name, config in of_kind(documents, "ConfigMap").items():
+        configured = config["data"].get("HANSARD_NODES") or config["data"].get("NODES", "")
+        unknown = set(filter(None, configured.split(","))) - hosts
+        if not are_in_other_offices(documents, unknown):
+            yield f"ConfigMap {name}: {unknown} are neither pods of these StatefulSets nor Services"
 
 
 def check_office(documents):
     """With several offices, checks that other offices can reach each node, that local traffic goes directly to it, and
     that nodes drain one at a time.
     """
-    addresses = {address.split(".")[0]: address for address in nodes(documents)}
+    addresses = {address.split(".")[0]: address for address in node_addresses(documents)}
     if all(".hansard-node:" in address for address in addresses.values()):
         return
-    configs = [config["data"] for config in named(documents, "ConfigMap").values()]
-    led = {service["spec"]["selector"].get("statefulset.kubernetes.io/pod-name") for service in named(documents, "Service").values()}
+    configs = [config["data"] for config in of_kind(documents, "ConfigMap").values()]
+    exposed = {service["spec"]["selector"].get("statefulset.kubernetes.io/pod-name") for service in of_kind(documents, "Service").values()}
     for pod, address in addresses.items():
-        if pod not in led:
+        if pod not in exposed:
             yield f"{pod}: no Service exposes it to other offices"
         for config in configs:
             is_server = "HANSARD_SEEDS" in config or "HANSARD_AUDIENCE" in config
             if is_server and f"{address}={pod}.hansard-node:7400" not in config.get("HANSARD_REACH", "").split(","):
                 yield f"{pod}: HANSARD_REACH of nodes and routers needs an entry for it"
-    waits = next(int(config.get("HANSARD_DRAIN_WAIT_S", 0)) for config in configs if "HANSARD_SEEDS" in config)
+    drain_wait = next(int(config.get("HANSARD_DRAIN_WAIT_S", 0)) for config in configs if "HANSARD_SEEDS" in config)
     for owner, spec in pods(documents):
         name = owner["metadata"]["name"]
-        if owner["kind"] == "StatefulSet" and not 0 < waits <= spec["terminationGracePeriodSeconds"] - 30:
+        if owner["kind"] == "StatefulSet" and not 0 < drain_wait <= spec["terminationGracePeriodSeconds"] - 30:
             yield f"{name}: HANSARD_DRAIN_WAIT_S must be set, and leave 30 s of the grace period for the drain"
         if not any(variable["name"] == "HANSARD_SITE" for variable in spec["containers"][0]["env"]):
             yield f"{name}: without HANSARD_SITE it can't use a certificate of its office"
@@ -201,40 +201,40 @@ def selects(selector, labels):
     return exact and all(labels.get(expression["key"]) in expression["values"] for expression in expressions)
 
 
-def is_place(peer, place):
+def matches_peer(peer, destination):
     """Returns whether a NetworkPolicy peer matches the destination."""
-    if isinstance(place, str):
-        address, block = ipaddress.ip_address(place), peer.get("ipBlock", {"cidr": "::/128"})
+    if isinstance(destination, str):
+        address, block = ipaddress.ip_address(destination), peer.get("ipBlock", {"cidr": "::/128"})
         within = [address in ipaddress.ip_network(cidr) for cidr in [block["cidr"], *block.get("except", [])]]
         return within[0] and not any(within[1:])
-    namespace, labels = place
+    namespace, labels = destination
     name = {"kubernetes.io/metadata.name": namespace}
     return "namespaceSelector" in peer and selects(peer["namespaceSelector"], name) and selects(peer.get("podSelector", {}), labels)
 
 
-def reaches(policies, pod, place, port):
+def reaches(policies, pod, destination, port):
     """Returns whether a pod with these labels may connect to a port of the destination."""
     for policy in policies:
         if selects(policy["spec"]["podSelector"], pod):
             for rule in policy["spec"].get("egress", []):
                 # A rule without ports allows all ports.
                 ports = {allowed["port"] for allowed in rule.get("ports", [])}
-                if port in (ports or {port}) and any(is_place(peer, place) for peer in rule["to"]):
+                if port in (ports or {port}) and any(matches_peer(peer, destination) for peer in rule["to"]):
                     return True
     return False
 
 
 def check_network(documents):
     """Checks that NetworkPolicies allow DNS in every kind of cluster, and block the forbidden destinations."""
-    policies = named(documents, "NetworkPolicy").values()
+    policies = of_kind(documents, "NetworkPolicy").values()
     for owner, _ in pods(documents):
         labels, name = owner["spec"]["template"]["metadata"]["labels"], owner["metadata"]["name"]
-        for what, (place, port) in NAMES.items():
-            if not reaches(policies, labels, place, port):
-                yield f"{name}: no NetworkPolicy lets it query {what}"
-        for what, (place, port) in FORBIDDEN.items():
-            if reaches(policies, labels, place, port):
-                yield f"{name}: a NetworkPolicy lets it reach {what}"
+        for description, (destination, port) in DNS_SERVERS.items():
+            if not reaches(policies, labels, destination, port):
+                yield f"{name}: no NetworkPolicy lets it query {description}"
+        for description, (destination, port) in FORBIDDEN.items():
+            if reaches(policies, labels, destination, port):
+                yield f"{name}: a NetworkPolicy lets it reach {description}"
 
 
 def check_service(documents):
@@ -243,48 +243,48 @@ def check_service(documents):
     """
     routers = [spec["containers"][0] for _, spec in pods(documents) if spec["containers"][0]["name"] == "router"]
     tls = {any(variable["name"] == "HANSARD_CLIENT_TLS_CERT" for variable in router["env"]) for router in routers}
-    for port in named(documents, "Service")["hansard-router"]["spec"]["ports"]:
+    for port in of_kind(documents, "Service")["hansard-router"]["spec"]["ports"]:
         plain = port["appProtocol"] in ("kubernetes.io/h2c", "kubernetes.io/ws")
         if tls != {not plain} or (port["port"] in (443, 8443)) == plain:
             yield f"Service hansard-router: port {port['port']} ({port['appProtocol']}) does not match the routers' protocol"
 
 
-def check_entries(documents):
+def check_routes(documents):
     """Checks that every HTTPRoute and Ingress leads to a port of the router Service."""
-    ports = named(documents, "Service")["hansard-router"]["spec"]["ports"]
-    there = {port["port"] for port in ports} | {port["name"] for port in ports}
-    led = [backend for route in named(documents, "HTTPRoute").values() for rule in route["spec"]["rules"] for backend in rule["backendRefs"]]
-    for ingress in named(documents, "Ingress").values():
+    ports = of_kind(documents, "Service")["hansard-router"]["spec"]["ports"]
+    known_ports = {port["port"] for port in ports} | {port["name"] for port in ports}
+    backends = [backend for route in of_kind(documents, "HTTPRoute").values() for rule in route["spec"]["rules"] for backend in rule["backendRefs"]]
+    for ingress in of_kind(documents, "Ingress").values():
         services = [path["backend"]["service"] for rule in ingress["spec"]["rules"] for path in rule["http"]["paths"]]
-        led += [{"name": service["name"], "port": service["port"]["name"]} for service in services]
-    for backend in led:
-        if backend["name"] != "hansard-router" or backend["port"] not in there:
+        backends += [{"name": service["name"], "port": service["port"]["name"]} for service in services]
+    for backend in backends:
+        if backend["name"] != "hansard-router" or backend["port"] not in known_ports:
             yield f"{backend['name']} has no port {backend['port']}, which a route refers to"
 
 
-def check_outside(documents):
+def check_router_dependencies(documents):
     """Checks that routers can reach the services in their settings, and require no Secret that a company may lack."""
-    policies, configs = named(documents, "NetworkPolicy").values(), named(documents, "ConfigMap")
+    policies, configs = of_kind(documents, "NetworkPolicy").values(), of_kind(documents, "ConfigMap")
     for owner, spec in pods(documents):
         container = spec["containers"][0]
         if container["name"] != "router":
             continue
-        said = dict(configs[container["envFrom"][0]["configMapRef"]["name"]]["data"])
-        said |= {variable["name"]: variable.get("value", "s3:") for variable in container["env"]}
+        env = dict(configs[container["envFrom"][0]["configMapRef"]["name"]]["data"])
+        env |= {variable["name"]: variable.get("value", "s3:") for variable in container["env"]}
         labels, name = owner["spec"]["template"]["metadata"]["labels"], owner["metadata"]["name"]
-        https = said.get("HANSARD_OIDC_CLIENT_ID") or said.get("HANSARD_JWKS", "").startswith("https:") or said.get("HANSARD_FILES", "").startswith("s3:")
+        https = env.get("HANSARD_OIDC_CLIENT_ID") or env.get("HANSARD_JWKS", "").startswith("https:") or env.get("HANSARD_FILES", "").startswith("s3:")
         if https and not reaches(policies, labels, *BUCKET):
             yield f"{name}: no NetworkPolicy lets it reach its identity provider or its bucket"
-        if said.get("HANSARD_LDAP_URLS") and not reaches(policies, labels, *DIRECTORY):
+        if env.get("HANSARD_LDAP_URLS") and not reaches(policies, labels, *LDAP_SERVER):
             yield f"{name}: no NetworkPolicy lets it reach the LDAP server"
-        wanted = {volume["secret"]["secretName"] for volume in spec["volumes"] if not volume.get("secret", {"optional": True}).get("optional")}
-        if ("hansard-jwks" in wanted) != said.get("HANSARD_JWKS", "").startswith("/etc/hansard/jwks/"):
+        required_secrets = {volume["secret"]["secretName"] for volume in spec["volumes"] if not volume.get("secret", {"optional": True}).get("optional")}
+        if ("hansard-jwks" in required_secrets) != env.get("HANSARD_JWKS", "").startswith("/etc/hansard/jwks/"):
             yield f"{name}: mount the Secret hansard-jwks if and only if HANSARD_JWKS points to it"
 
 
 def check_certificates(documents):
     """Checks that a CA keeps its key on renewal, because the certificates that it signed are renewed at other times."""
-    for name, certificate in named(documents, "Certificate").items():
+    for name, certificate in of_kind(documents, "Certificate").items():
         spec = certificate["spec"]
         if spec.get("isCA") and spec["privateKey"].get("rotationPolicy") != "Never":
             yield f"Certificate {name}: a CA needs rotationPolicy Never, or its renewal disconnects nodes and routers"
@@ -297,32 +297,32 @@ def check_restore(documents):
     """Checks the Jobs that create a cluster's first node (restore.yaml, recover.yaml). Each must leave a volume that
     its StatefulSet can start from, and must be able to reach its input.
     """
-    policies, sets = named(documents, "NetworkPolicy").values(), named(documents, "StatefulSet").items()
-    for name, job in named(documents, "Job").items():
+    policies, sets = of_kind(documents, "NetworkPolicy").values(), of_kind(documents, "StatefulSet").items()
+    for name, job in of_kind(documents, "Job").items():
         template = job["spec"]["template"]
         spec, (container,) = template["spec"], template["spec"]["containers"]
-        told = {variable["name"]: variable.get("value") for variable in container["env"]}
-        node = told["HANSARD_NAME"]
+        job_env = {variable["name"]: variable.get("value") for variable in container["env"]}
+        node = job_env["HANSARD_NAME"]
         claims = {volume["name"]: volume.get("persistentVolumeClaim", {}).get("claimName") for volume in spec["volumes"]}
         for claim in filter(None, claims.values()):
-            if claim not in named(documents, "PersistentVolumeClaim"):
+            if claim not in of_kind(documents, "PersistentVolumeClaim"):
                 yield f"Job {name}: no manifest defines its claim {claim}"
         owners = [owner for set_name, owner in sets if re.fullmatch(rf"{set_name}-\d+", node)]
         if not owners or claims["data"] != f"data-{node}":
             yield f"Job {name}: {node} with the claim {claims['data']} is not a pod of these StatefulSets"
             continue
-        own = owners[0]["spec"]["template"]["spec"]
-        settings = {variable["name"]: variable.get("value") for variable in own["containers"][0]["env"]}
-        for variable in told.keys() - {"HANSARD_NAME"}:
-            if told[variable] != settings.get(variable):
+        node_spec = owners[0]["spec"]["template"]["spec"]
+        settings = {variable["name"]: variable.get("value") for variable in node_spec["containers"][0]["env"]}
+        for variable in job_env.keys() - {"HANSARD_NAME"}:
+            if job_env[variable] != settings.get(variable):
                 yield f"Job {name}: {variable} differs from that of {node}"
-        configs = named(documents, "ConfigMap").values()
+        configs = of_kind(documents, "ConfigMap").values()
         seeds = next(config["data"]["HANSARD_SEEDS"] for config in configs if "HANSARD_SEEDS" in config["data"])
-        if told["HANSARD_ADVERTISE"].replace("$(HANSARD_NAME)", node) not in seeds.split(","):
+        if job_env["HANSARD_ADVERTISE"].replace("$(HANSARD_NAME)", node) not in seeds.split(","):
             yield f"Job {name}: {node} is not a seed, so the others would bootstrap an empty cluster without it"
         if {"name": "data", "mountPath": "/var/lib/hansard"} not in container["volumeMounts"]:
             yield f"Job {name}: the data mount differs from that of {node}"
-        if spec["securityContext"] != own["securityContext"] or container["securityContext"] != own["containers"][0]["securityContext"]:
+        if spec["securityContext"] != node_spec["securityContext"] or container["securityContext"] != node_spec["containers"][0]["securityContext"]:
             yield f"Job {name}: its user or privileges differ from those of {node}"
         labels = template["metadata"]["labels"]
         if "--store" in " ".join(container["args"]) and not reaches(policies, labels, *BUCKET):
@@ -333,7 +333,7 @@ def check_restore(documents):
 
 def check_monitors(documents):
     """Checks that each PodMonitor selects the pods, and scrapes a port that exists."""
-    for name, monitor in named(documents, "PodMonitor").items():
+    for name, monitor in of_kind(documents, "PodMonitor").items():
         for owner, spec in pods(documents):
             if not selects(monitor["spec"]["selector"], owner["spec"]["template"]["metadata"]["labels"]):
                 yield f"PodMonitor {name}: does not select the pods of {owner['metadata']['name']}"
@@ -348,27 +348,27 @@ def check(documents):
     yield from check_monitors(documents)
     yield from check_network(documents)
     yield from check_service(documents)
-    yield from check_entries(documents)
-    yield from check_outside(documents)
+    yield from check_routes(documents)
+    yield from check_router_dependencies(documents)
     yield from check_certificates(documents)
-    configs, accounts = named(documents, "ConfigMap"), named(documents, "ServiceAccount")
+    configs, accounts = of_kind(documents, "ConfigMap"), of_kind(documents, "ServiceAccount")
     for owner, spec in pods(documents):
         yield from check_pod(owner, spec, configs, accounts)
-    yield from check_founding(documents)
-    yield from check_nodes_named(documents)
+    yield from check_bootstrap(documents)
+    yield from check_node_addresses(documents)
     yield from check_office(documents)
     yield from check_restore(documents)
-    rolling = [s for s in named(documents, "StatefulSet").values() if s["spec"]["updateStrategy"]["type"] != "OnDelete"]
-    if len(named(documents, "StatefulSet")) > 1 and rolling:
+    rolling = [s for s in of_kind(documents, "StatefulSet").values() if s["spec"]["updateStrategy"]["type"] != "OnDelete"]
+    if len(of_kind(documents, "StatefulSet")) > 1 and rolling:
         yield "several StatefulSets must use OnDelete, or they would all update at once"
-    policies = named(documents, "NetworkPolicy")
+    policies = of_kind(documents, "NetworkPolicy")
     if policies.get("default-deny", {}).get("spec", {}).get("podSelector") != {}:
         yield "there must be a NetworkPolicy default-deny for all pods"
     for name in ("hansard-node", "hansard-router"):
-        if named(documents, "PodDisruptionBudget").get(name, {}).get("spec", {}).get("maxUnavailable") != 1:
+        if of_kind(documents, "PodDisruptionBudget").get(name, {}).get("spec", {}).get("maxUnavailable") != 1:
             yield f"the PodDisruptionBudget {name} must allow one at a time"
     # Otherwise a drain evicts unready nodes regardless of the budget, and their votes are lost.
-    budget = named(documents, "PodDisruptionBudget").get("hansard-node", {}).get("spec", {})
+    budget = of_kind(documents, "PodDisruptionBudget").get("hansard-node", {}).get("spec", {})
     if budget.get("unhealthyPodEvictionPolicy") != "IfHealthyBudget":
         yield "the PodDisruptionBudget hansard-node must cover nodes that are not ready, because they still vote"
 
@@ -378,7 +378,7 @@ def main(paths):
     for path in paths:
         with open(path, encoding="utf-8") as file:
             documents = [document for document in yaml.safe_load_all(file) if document]
-        findings += [f"{path}: {what}" for what in check(documents)]
+        findings += [f"{path}: {finding}" for finding in check(documents)]
     print("\n".join(findings), end="\n" if findings else "", file=sys.stderr)
     return 1 if findings else 0
 

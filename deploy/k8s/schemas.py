@@ -14,28 +14,28 @@ from kubernetes_validate import utils
 
 # The Kubernetes schemas do not cover cert-manager, the Prometheus operator or the Gateway API. check.py checks their
 # objects.
-OTHERS = ("cert-manager.io/", "monitoring.coreos.com/", "gateway.networking.k8s.io/")
+CUSTOM_API_GROUPS = ("cert-manager.io/", "monitoring.coreos.com/", "gateway.networking.k8s.io/")
 
 
 def documents(files: list[str]) -> dict[str, tuple[str, dict[str, Any]]]:
     """Returns each distinct document, with the first file that contains it."""
-    found: dict[str, tuple[str, dict[str, Any]]] = {}
+    distinct: dict[str, tuple[str, dict[str, Any]]] = {}
     for name in files:
         with open(name, encoding="utf-8") as file:
             for document in yaml.safe_load_all(file):
-                if document and not document["apiVersion"].startswith(OTHERS):
-                    found.setdefault(json.dumps(document, sort_keys=True, default=str), (name, document))
-    return found
+                if document and not document["apiVersion"].startswith(CUSTOM_API_GROUPS):
+                    distinct.setdefault(json.dumps(document, sort_keys=True, default=str), (name, document))
+    return distinct
 
 
 def main(versions: str, *files: str) -> int:
     # The library would read the schemas from disk again for each document.
     utils.schema_contents = functools.cache(utils.schema_contents)
-    wrong = 0
+    invalid = 0
     for name, document in documents(list(files)).values():
         for version in versions.split(","):
-            wrong += utils.validate_resource(document, name, version, strict=True, quiet=True, no_warn=False) != 0
-    return 1 if wrong else 0
+            invalid += utils.validate_resource(document, name, version, strict=True, quiet=True, no_warn=False) != 0
+    return 1 if invalid else 0
 
 
 if __name__ == "__main__":

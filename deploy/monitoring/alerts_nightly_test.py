@@ -20,14 +20,14 @@ import threading
 
 from exporters import Exporters
 from lossy_link import LossyLink
-from neighbours import publish_signatures
 from offices import Offices, Process, address, clock_ahead
 from prometheus import Prometheus, wait
+from services import publish_signatures
 from slapd import Slapd
 from watch import NIGHTLY, Watch, quick_rules, refused
 
 # Thresholds that take too long to reach in a test, each with its replacement.
-LOWER_BOUNDS = {
+TEST_THRESHOLDS = {
     "ApplyBehind": [("> 10000", "> 20")],
     "CheckpointsBehind": [("> 60", "> 5")],
     "DiskFillsUp": [("+ 86400", "+ 600"), ("+ 7 * 86400", "+ 1200"), ("[1d]", "[1h]")],
@@ -58,27 +58,27 @@ class Programs:
 class Company(Watch):
     """Nodes, a router and a Prometheus. A step adjusts their settings, and then calls `start`."""
 
-    def __init__(self, running: contextlib.ExitStack, programs: Programs, nodes: list[str]) -> None:
-        super().__init__(running, {})
-        self.running, self.programs, self.nodes = running, programs, nodes
-        self.folder = pathlib.Path(running.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
+    def __init__(self, cleanup: contextlib.ExitStack, programs: Programs, nodes: list[str]) -> None:
+        super().__init__(cleanup, {})
+        self.cleanup, self.programs, self.nodes = cleanup, programs, nodes
+        self.folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
         self.offices = Offices(programs.hansard, self.folder, nodes, [ROUTER])
         self.process = self.offices.processes
         for node in nodes:
             self.process[node].settings["shards"] = "2"
 
-    def begin(self, *exporters: str, own_rules: str = BACKUPS_UNWATCHED) -> None:
-        self.running.callback(self.end)
+    def start(self, *exporters: str, extra_rules: str = BACKUPS_UNWATCHED) -> None:
+        self.cleanup.callback(self.stop)
         scraped = [process.settings.get("metrics_listen") for process in self.process.values()]
         self.targets = [*filter(None, scraped), *exporters]
-        rules = quick_rules(LOWER_BOUNDS) + own_rules
+        rules = quick_rules(TEST_THRESHOLDS) + extra_rules
         self.prometheus["all"] = Prometheus(self.programs.prometheus, self.folder / "prometheus", self.targets, rules)
-        self.running.callback(self.prometheus["all"].stop)
+        self.cleanup.callback(self.prometheus["all"].stop)
         self.offices.start(*self.nodes, ROUTER)
 
-    def end(self) -> None:
+    def stop(self) -> None:
         """Stops the repeating actions first, so that they cannot start a process or write a file afterwards."""
-        self.is_over.set()
+        self.is_stopped.set()
         for thread in self.repeating:
             thread.join()
         self.offices.stop()
@@ -86,21 +86,21 @@ class Company(Watch):
     def query(self, query: str) -> list:
         return self.prometheus["all"].query(query)
 
-    def expect(self, step: str, alerts: str, maybe: str = "", **texts: str) -> None:
-        self.await_alerts(step, {"all": set(alerts.split())}, maybe, texts)
+    def expect(self, step: str, alerts: str, tolerated: str = "", **summaries: str) -> None:
+        self.await_alerts(step, {"all": set(alerts.split())}, tolerated, summaries)
 
     def expect_silence(self, step: str) -> None:
         """Waits for three seconds without alerts in which every process was scraped. A process that is briefly down
         would also raise no alert.
         """
-        others = f'ALERTS{{alertname!~"Hansard({"|".join(self.passed_over)})"}}'
+        others = f'ALERTS{{alertname!~"Hansard({"|".join(self.ignored)})"}}'
         scraped = f"count(min_over_time(up[3s]) == 1 and up offset 3s) == {len(self.targets)}"
         quiet = f"{scraped} unless on () count_over_time({others}[3s])"
         wait(step, lambda: self.query(quiet), lambda: str(self.query(f"{others} or up == 0")))
-        self.tell(step, "silence")
+        self.report(step, "silence")
 
-    def keep_talking(self, room: str, pause: float) -> threading.Event:
-        return self.keep_doing(lambda: self.offices.say(room, "Is all well?"), pause)
+    def keep_sending(self, room: str, pause: float) -> threading.Event:
+        return self.repeat_in_background(lambda: self.offices.send(room, "Is all well?"), pause)
 
 
 def replicas(company: Company) -> None:
@@ -111,20 +111,20 @@ def replicas(company: Company) -> None:
         points = ["env", f"FAILPOINTS_CONTROL={folder}/{node}.points", "TOKIO_WORKER_THREADS=8"]
         company.process[node].command[:0] = points
 
-    def tell_fail_points(node: str, what: str) -> None:
-        (folder / "points").write_text(what)
+    def set_fail_points(node: str, actions: str) -> None:
+        (folder / "points").write_text(actions)
         (folder / "points").rename(folder / f"{node}.points")
 
-    company.begin()
+    company.start()
     status = offices.call("ClusterService/GetClusterStatus")
     boston = next(node["id"] for node in status["nodes"] if node["site"] == "boston")
     for shard in status["shards"]:
         wait("Boston leads", lambda shard=shard: not refused(offices.run, "cluster", "transfer", shard["name"], boston))
     room = offices.create_room("talk")
-    company.keep_talking(room, 1)
-    chatter = company.keep_talking(room, 0.02)
+    company.keep_sending(room, 1)
+    chatter = company.keep_sending(room, 0.02)
     # One account sends all messages, which would count as a flood.
-    company.passed_over = {"DiskFillsUp", "AccountFloods"}
+    company.ignored = {"DiskFillsUp", "AccountFloods"}
     company.expect_silence("no fault")
 
     # There is no fail point inside the measured interval, so delay the system call itself.
@@ -136,26 +136,34 @@ def replicas(company: Company) -> None:
     company.expect("a disk is slow", "FsyncSlow", FsyncSlow="in denver")
     company.process["strace"].kill()
     company.expect_silence("the disk is fast again")
-    company.passed_over.add("FsyncSlow")
+    company.ignored.add("FsyncSlow")
 
-    tell_fail_points("denver", "log-sync=pause")
-    company.expect("a disk hangs", "LogQueueLong", maybe="ApplyBehind ReplicaStuck NotReady", LogQueueLong="in denver")
-    tell_fail_points("denver", "")
+    set_fail_points("denver", "log-sync=pause")
+    company.expect(
+        "a disk hangs", "LogQueueLong", tolerated="ApplyBehind ReplicaStuck NotReady", LogQueueLong="in denver"
+    )
+    set_fail_points("denver", "")
     company.expect_silence("the disk responds again")
-    tell_fail_points("denver", "applied=sleep(3000)")
-    company.expect("a node applies slowly", "ApplyBehind", maybe="NotReady", ApplyBehind="in denver")
-    tell_fail_points("denver", "applied=pause")
-    company.expect("the node stops applying", "ApplyBehind ReplicaStuck", maybe="NotReady", ReplicaStuck="in denver")
-    tell_fail_points("denver", "")
+    set_fail_points("denver", "applied=sleep(3000)")
+    company.expect("a node applies slowly", "ApplyBehind", tolerated="NotReady", ApplyBehind="in denver")
+    set_fail_points("denver", "applied=pause")
+    company.expect(
+        "the node stops applying", "ApplyBehind ReplicaStuck", tolerated="NotReady", ReplicaStuck="in denver"
+    )
+    set_fail_points("denver", "")
     company.expect_silence("the node applies again")
     # Followers that do not apply entries accept only a limited number, so slow down the traffic.
     chatter.set()
     for node in ("denver", "bangalore"):
-        tell_fail_points(node, "applied=pause")
-    company.expect("two of three nodes accept entries but sign no checkpoint", "CheckpointsBehind", maybe="ApplyBehind NotReady")
-    offices.say(room, "Messages pass all the same.")
+        set_fail_points(node, "applied=pause")
+    company.expect(
+        "two of three nodes accept entries but sign no checkpoint",
+        "CheckpointsBehind",
+        tolerated="ApplyBehind NotReady",
+    )
+    offices.send(room, "Messages pass all the same.")
     for node in ("denver", "bangalore"):
-        tell_fail_points(node, "")
+        set_fail_points(node, "")
     company.expect_silence("the nodes sign again")
 
 
@@ -164,7 +172,7 @@ def feed(company: Company) -> None:
     link = LossyLink(node.settings["listen"], company.folder)
     node.settings["advertise"] = link.address
     company.process[ROUTER].settings["nodes"] = link.address
-    company.begin()
+    company.start()
     room = offices.create_room("news")
     person = {"router": f"http://{company.process[ROUTER].settings['grpc_listen']}", "token": offices.tokens["ann"]}
     follower = offices.add("follower", ["tail", room], **person)
@@ -173,13 +181,13 @@ def feed(company: Company) -> None:
     def has_read(text: str) -> None:
         wait(f"the follower has read {text}", lambda: text in follower.log.read_text(), follower.log.read_text)
 
-    offices.say(room, "the first")
+    offices.send(room, "the first")
     has_read("the first")
     company.expect_silence("a room is followed")
-    link.to_lose = (bytes.fromhex(room), b"the second")
-    offices.say(room, "the second")
-    wait("the link drops an entry", lambda: not link.to_lose)
-    offices.say(room, "the third")
+    link.to_drop = (bytes.fromhex(room), b"the second")
+    offices.send(room, "the second")
+    wait("the link drops an entry", lambda: not link.to_drop)
+    offices.send(room, "the third")
     company.expect("a feed skips an entry", "FeedHoles", FeedHoles=ROUTER)
     # The alert's text promises that no client misses a message.
     has_read("the second")
@@ -188,13 +196,13 @@ def feed(company: Company) -> None:
 def neighbours(company: Company) -> None:
     offices, folder = company.offices, company.folder
     slapd, people = Slapd(company.programs.slapd, folder / "slapd"), [f"person{number}" for number in range(6)]
-    company.running.callback(slapd.process.kill)
+    company.cleanup.callback(slapd.process.kill)
     slapd.start()
     slapd.add(people)
     company.process[ROUTER].settings |= slapd.settings() | {"ldap_look_seconds": "1", "ldap_most_leavers": "3"}
     offices.add_scanner(company.programs.scanners)
     publish_signatures(folder, 1, 2 * DAY)
-    company.begin()
+    company.start()
     offices.start("clamd", "scan")
     known = f"hansard_router_ldap_people == {len(people)} and on () hansard_scan_signatures_age_seconds >= {2 * DAY}"
     wait("the directory and the scanner are read", lambda: company.query(known), company.process["clamd"].log.read_text)
@@ -204,13 +212,15 @@ def neighbours(company: Company) -> None:
     offices.start("clamd")
     # AccountStopped refers to the LDAP sync's own account.
     alerts = "SignaturesOld LeaversHeld AccountStopped"
-    company.expect("signatures are four days old, and five users are deleted", alerts, SignaturesOld="4d", LeaversHeld="5 users")
+    company.expect(
+        "signatures are four days old, and five users are deleted", alerts, SignaturesOld="4d", LeaversHeld="5 users"
+    )
 
 
 def backups(company: Company) -> None:
     offices, folder, exporters = company.offices, company.folder, Exporters()
     schedule = offices.add_worker("schedule", ["backup", "--store", f"{folder}/scheduled", "--every", "3s"])
-    company.begin(exporters.address, own_rules="")
+    company.start(exporters.address, extra_rules="")
     schedule.start(nodes=address())
     company.expect("a backup schedule never reaches the nodes", "NoBackups NoBackupsForADay")
     schedule.start()
@@ -232,7 +242,7 @@ def backups(company: Company) -> None:
     # A file in place of Denver's backup folder makes its backups fail.
     (folder / "backups").mkdir()
     (folder / "backups/denver").touch()
-    company.keep_doing(run_jobs, 2)
+    company.repeat_in_background(run_jobs, 2)
     company.expect(
         "backups and drills have never succeeded in one of two offices",
         "BackupMissing BackupsStopped BackupDrillMissing UnitFailed",
@@ -253,7 +263,7 @@ def releases(company: Company) -> None:
     node.command[0] = router.command[0] = company.programs.older
     # The first release had no files.
     del router.settings["files"]
-    company.begin()
+    company.start()
     company.expect_silence("all run the older release")
     node.command[0] = company.programs.hansard
     company.offices.start("boston")
@@ -264,8 +274,8 @@ def releases(company: Company) -> None:
 
 
 def clocks(company: Company) -> None:
-    company.begin()
-    company.offices.say(company.offices.create_room("today"), "What time is it?")
+    company.start()
+    company.offices.send(company.offices.create_room("today"), "What time is it?")
     company.expect_silence("the clock is right")
     company.process["boston"].start(*clock_ahead(3 * DAY))
     company.expect("the clock jumps by three days", "ClocksNotBelieved ClockOff")
@@ -274,19 +284,19 @@ def clocks(company: Company) -> None:
 
 
 def disk(company: Company) -> None:
-    place = company.folder / "boston"
-    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1500m", "tmpfs", place], check=True)
-    company.running.callback(subprocess.run, ["umount", place], check=True)
-    company.passed_over.clear()
-    company.begin()
-    company.keep_talking(company.offices.create_room("talk"), 0.2)
+    mount_point = company.folder / "boston"
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1500m", "tmpfs", mount_point], check=True)
+    company.cleanup.callback(subprocess.run, ["umount", mount_point], check=True)
+    company.ignored.clear()
+    company.start()
+    company.keep_sending(company.offices.create_room("talk"), 0.2)
     company.expect_silence("the disk has plenty of space")
 
-    def write_beside() -> None:
-        with open(place / "neighbour", "ab") as neighbour:
+    def fill_disk() -> None:
+        with open(mount_point / "neighbour", "ab") as neighbour:
             neighbour.write(bytes(1 << 20))
 
-    writing = company.keep_doing(write_beside, 0.25)
+    writing = company.repeat_in_background(fill_disk, 0.25)
     company.expect("another process fills the disk", "DiskFillsUp", DiskFillsUp="in boston")
     writing.set()
     company.expect_silence("the process stops writing")
@@ -297,15 +307,13 @@ STEPS = {step.__name__: step for step in (replicas, feed, neighbours, backups, r
 
 def main(programs: Programs, chosen: list[str]) -> None:
     if unknown := set(chosen) - set(STEPS):
-        sys.exit(
-            f"alerts_nightly_test.py: unknown step {', '.join(sorted(unknown))}; choose from: {' '.join(STEPS)}"
-        )
+        sys.exit(f"alerts_nightly_test.py: unknown step {', '.join(sorted(unknown))}; choose from: {' '.join(STEPS)}")
     seen = set()
     for name in chosen or STEPS:
         nodes = ["boston", "denver", "bangalore"] if name == "replicas" else ["boston"]
         print(name, flush=True)
-        with contextlib.ExitStack() as running:
-            company = Company(running, programs, nodes)
+        with contextlib.ExitStack() as cleanup:
+            company = Company(cleanup, programs, nodes)
             STEPS[name](company)
         seen |= company.seen
     if not chosen and (untried := NIGHTLY - seen):

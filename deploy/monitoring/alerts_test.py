@@ -21,13 +21,13 @@ import subprocess
 import sys
 import tempfile
 
-from neighbours import MailServer
 from offices import NODES, ROUTERS, Offices, address, clock_ahead
 from prometheus import Prometheus, wait
+from services import MailServer
 from watch import NIGHTLY, Watch, all_alerts, quick_rules, refused
 
 # Thresholds that take too long to reach in a test, each with its replacement.
-LOWER_BOUNDS = {
+TEST_THRESHOLDS = {
     "ReplicaBehind": ("> 10000", "> 5"),
     "WorkerStandsStill": ("> 3600", "> 8"),
     "BackupsStopped": ("> 6 * 3600", "> 10"),
@@ -45,44 +45,46 @@ WRONG_KEYS = ("env", "AWS_ACCESS_KEY_ID=wrong", "AWS_SECRET_ACCESS_KEY=wrong")
 DENVER = {"site": "denver", "form": "HOME_FORM_NEAR", "alone": "12s", "noCopies": True}
 
 
-class Month(Watch):
+class Scenario(Watch):
     """A cluster with two Prometheus servers, and the faults that the test causes in it."""
 
-    def __init__(self, running: contextlib.ExitStack, hansard: str, prometheus: str, scanners: str) -> None:
-        self.folder = folder = pathlib.Path(running.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
+    def __init__(self, cleanup: contextlib.ExitStack, hansard: str, prometheus: str, scanners: str) -> None:
+        self.folder = folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
         self.offices = offices = Offices(hansard, folder)
         self.process = offices.processes
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8g", "tmpfs", folder / "london"], check=True)
-        running.callback(subprocess.run, ["umount", folder / "london"], check=True)
-        running.callback(offices.stop)
+        cleanup.callback(subprocess.run, ["umount", folder / "london"], check=True)
+        cleanup.callback(offices.stop)
         self.mail = MailServer()
         self.add_services(scanners)
-        watching, rules = {}, quick_rules({name: [bound] for name, bound in LOWER_BOUNDS.items()})
-        for sees, names in {"all": self.process, "denver": ["denver", "denver-router"]}.items():
-            targets = [found for name in names if (found := self.process[name].settings.get("metrics_listen"))]
-            watching[sees] = Prometheus(prometheus, folder / f"prometheus-{sees}", targets, rules)
-            running.callback(watching[sees].stop)
-        super().__init__(running, watching)
+        servers, rules = {}, quick_rules({name: [bound] for name, bound in TEST_THRESHOLDS.items()})
+        for scope, names in {"all": self.process, "denver": ["denver", "denver-router"]}.items():
+            targets = [target for name in names if (target := self.process[name].settings.get("metrics_listen"))]
+            servers[scope] = Prometheus(prometheus, folder / f"prometheus-{scope}", targets, rules)
+            cleanup.callback(servers[scope].stop)
+        super().__init__(cleanup, servers)
 
     def add_services(self, scanners: str) -> None:
         offices, folder = self.offices, self.folder
         offices.add_scanner(scanners)
         offices.add_worker("search", ["search", "--folder", f"{folder}/index"])
         mail = {"smtp_url": self.mail.url, "smtp_plaintext": "true", "mail_from": "chat@example.com"}
-        often = {"away_minutes": "0", "look_seconds": "1", "public_url": "https://chat.example.com"}
-        offices.add_worker("digest", ["digest"], metrics_listen=address(), **mail, **often)
+        schedule = {"away_minutes": "0", "look_seconds": "1", "public_url": "https://chat.example.com"}
+        offices.add_worker("digest", ["digest"], metrics_listen=address(), **mail, **schedule)
         bucket = f"s3://wrong?endpoint={offices.provider.url}"
         for name, store in {"near": f"{folder}/near", "far": f"{folder}/far", "wrong": bucket}.items():
             offices.add_worker(name, ["backup", "--name", name, "--store", store, "--every", "3s"])
 
-    def expect(self, step: str, everywhere: str = "", of_all: str = "", maybe: str = "", **texts: str) -> None:
+    def expect(
+        self, step: str, everywhere: str = "", only_global: str = "", tolerated: str = "", **summaries: str
+    ) -> None:
         """Waits until the given alerts have fired, and no other alert is firing or pending.
 
         `everywhere` must fire in both Prometheus servers, and `only_global` in the server that scrapes all offices.
         `tolerated` alerts are ignored. `summaries` maps an alert to text that its summary must contain.
         """
-        wanted = {"denver": set(everywhere.split()), "all": {*everywhere.split(), *of_all.split()}}
-        self.await_alerts(step, wanted, maybe, texts)
+        expected = {"denver": set(everywhere.split()), "all": {*everywhere.split(), *only_global.split()}}
+        self.await_alerts(step, expected, tolerated, summaries)
 
     def start(self, *names: str) -> None:
         self.offices.start(*names)
@@ -91,13 +93,15 @@ class Month(Watch):
         return self.offices.call("ClusterService/GetClusterStatus")
 
     @staticmethod
-    def called(node) -> str:
+    def alias(node) -> str:
         """Returns this test's alias for a node in the cluster status."""
-        return next(called for called, (site, name) in NODES.items() if site == node["site"] and name in node["name"])
+        return next(alias for alias, (site, name) in NODES.items() if site == node["site"] and name in node["name"])
 
     def await_wrong_schedule(self) -> None:
         cursors = 'hansard_node_worker_still_seconds{worker="backup-wrong"}'
-        wait("a schedule that has never succeeded appears in the metrics", lambda: self.prometheus["all"].query(cursors))
+        wait(
+            "a schedule that has never succeeded appears in the metrics", lambda: self.prometheus["all"].query(cursors)
+        )
 
     def forget_wrong_schedule(self) -> None:
         self.process["wrong"].kill()
@@ -105,66 +109,79 @@ class Month(Watch):
         forget.start()
         assert forget.child.wait() == 0, forget.log.read_text()
 
-    def found(self) -> None:
+    def bootstrap(self) -> None:
         """Starts the cluster. It has more nodes than a shard has voters, so no node has all shards. Four nodes share a
         name.
         """
         offices = self.offices
         wrong = self.process["wrong"]
         wrong.start(*WRONG_KEYS, patience_seconds="1")
-        wait("a backup schedule cannot reach the nodes", lambda: "cannot register the backup schedule" in wrong.log.read_text())
+        wait(
+            "a backup schedule cannot reach the nodes",
+            lambda: "cannot register the backup schedule" in wrong.log.read_text(),
+        )
         self.start(*NODES, *ROUTERS, "clamd")
         self.await_wrong_schedule()
         self.forget_wrong_schedule()
         for node in self.status()["nodes"]:
             if node["state"] == "NODE_STATE_STANDBY":
                 offices.run("cluster", "join", node["id"])
-        wait("the voters are balanced across the nodes", lambda: all(5 <= node.get("voters", 0) <= 12 for node in self.status()["nodes"]))
+        wait(
+            "the voters are balanced across the nodes",
+            lambda: all(5 <= node.get("voters", 0) <= 12 for node in self.status()["nodes"]),
+        )
         self.rooms = [offices.create_room(f"room {number}") for number in range(12)]
         self.start("scan", "search", "digest")
         indexed = "count(hansard_node_search_behind_seconds < 5)"
-        wait("the search index appears in the metrics", lambda: all(one.query(indexed) for one in self.prometheus.values()))
-        self.expect("no backup schedule runs", of_all="NoBackups", maybe="NoBackups ShardLeaderChanges")
+        wait(
+            "the search index appears in the metrics",
+            lambda: all(server.query(indexed) for server in self.prometheus.values()),
+        )
+        self.expect("no backup schedule runs", only_global="NoBackups", tolerated="NoBackups ShardLeaderChanges")
         self.start("near", "far")
         self.expect("no fault")
 
     def lose_services(self) -> None:
         """Stops the external services and one of two backup schedules, and adds a third schedule that never works."""
         offices, folder = self.offices, self.folder
-        self.mail.is_away = True
+        self.mail.is_down = True
         for name in ("clamd", "search", "far"):
             self.process[name].kill()
         self.process["wrong"].start(*WRONG_KEYS)
         self.await_wrong_schedule()
         for room in self.rooms:
-            offices.say(room, "This is in only one backup.")
+            offices.send(room, "This is in only one backup.")
         (folder / "note.txt").write_text("A note.")
         offices.run("send", self.rooms[0], "a file", "--file", f"{folder}/note.txt")
         directory = offices.run("token", "create", "directory", "--scope", "provision")
         person = {"userName": "cid", "externalId": "cid", "emails": [{"value": "cid@example.com"}]}
         offices.post("/scim/v2/Users", person, directory)
         offices.run("room", "invite", self.rooms[0], "cid", "--known")
-        offices.say(self.rooms[0], "This waits for Cid.")
+        offices.send(self.rooms[0], "This waits for Cid.")
         self.expect(
             "scanner, search, mail server and two backup schedules are down",
             "SearchBehind",
             "ScannerAway FilesWait DigestsNotSent WorkerStandsStill BackupsStopped",
-            maybe="WorkerStandsStill BackupsStopped",
+            tolerated="WorkerStandsStill BackupsStopped",
         )
 
         def stopped() -> set[str]:
             alerts = self.prometheus["all"].query('ALERTS{alertname="HansardBackupsStopped"}')
             return {alert["metric"]["worker"] for alert in alerts}
 
-        wait("the alerts name these schedules", lambda: stopped() == {"backup-far", "backup-wrong"}, lambda: str(stopped()))
-        self.mail.is_away = False
+        wait(
+            "the alerts name these schedules",
+            lambda: stopped() == {"backup-far", "backup-wrong"},
+            lambda: str(stopped()),
+        )
+        self.mail.is_down = False
         self.forget_wrong_schedule()
         self.start("clamd", "search", "far", "scan")
         self.expect("the services are back")
         # Later steps need none of these processes, so stop them to reduce the load on a small machine.
         for name in ("near", "far", "search", "digest", "scan", "clamd"):
             self.process[name].kill()
-        self.passed_over |= {"WorkerStandsStill", "BackupsStopped", "SearchBehind", "NoBackups"}
+        self.ignored |= {"WorkerStandsStill", "BackupsStopped", "SearchBehind", "NoBackups"}
 
     def abuse(self) -> None:
         """Causes a message flood, link spam, a failing file store and a misconfigured router."""
@@ -182,13 +199,13 @@ class Month(Watch):
         wait("the router is ready", router.is_ready, router.log.read_text)
         for number in range(21):
             refused(
-                offices.say, offices.create_room(f"prize {number}", "bob"), "Win: https://prizes.example/now", "bob"
+                offices.send, offices.create_room(f"prize {number}", "bob"), "Win: https://prizes.example/now", "bob"
             )
         (folder / "files").rename(folder / "unmounted")
         (folder / "files").touch()
         send_file = ["send", self.rooms[1], "a file", "--file", f"{folder}/note.txt"]
-        busy = [self.keep_doing(lambda: offices.say(self.rooms[2], "flood", router="denver-router"), 0)]
-        busy += [self.keep_doing(lambda: offices.run(*send_file), 0.5) for _ in range(2)]
+        busy = [self.repeat_in_background(lambda: offices.send(self.rooms[2], "flood", router="denver-router"), 0)]
+        busy += [self.repeat_in_background(lambda: offices.run(*send_file), 0.5) for _ in range(2)]
         host, port = router.settings["ws_listen"].split(":")
         with contextlib.ExitStack() as connections:
             for _ in range(170 - len(os.listdir(f"/proc/{router.child.pid}/fd"))):
@@ -213,26 +230,30 @@ class Month(Watch):
         outage.
         """
         offices, router = self.offices, self.process["denver-router"]
-        come = functools.partial(offices.call, "RoomService/ListRooms", router="denver-router")
+        list_rooms = functools.partial(offices.call, "RoomService/ListRooms", router="denver-router")
         router.start(issuer=f"{offices.provider.url}/")
-        coming = self.keep_doing(come, 0.1)
-        self.expect("the issuer has a trailing slash", "IssuerWrong SignInsRefused", maybe="Restarts")
+        requests = self.repeat_in_background(list_rooms, 0.1)
+        self.expect("the issuer has a trailing slash", "IssuerWrong SignInsRefused", tolerated="Restarts")
         assert router.is_ready(), "refused tokens must not make a router unready"
-        coming.set()
-        offices.provider.is_away = True
+        requests.set()
+        offices.provider.is_down = True
         router.start(*clock_ahead(19 * 3_600))
-        wait("a router that starts during the provider's outage accepts users", lambda: not refused(come))
-        self.expect("the provider has been down for 19 hours", "KeysEnd", maybe="KeysNotFetched Restarts")
+        wait("a router that starts during the provider's outage accepts users", lambda: not refused(list_rooms))
+        self.expect("the provider has been down for 19 hours", "KeysEnd", tolerated="KeysNotFetched Restarts")
         router.start(*clock_ahead(25 * 3_600))
-        coming = self.keep_doing(come, 0.2)
-        self.expect("the provider has been down for 25 hours", "KeysEnd KeysNotFetched NoKeys", maybe="SignInsRefused Restarts")
-        coming.set()
-        offices.provider.is_away = False
+        requests = self.repeat_in_background(list_rooms, 0.2)
+        self.expect(
+            "the provider has been down for 25 hours",
+            "KeysEnd KeysNotFetched NoKeys",
+            tolerated="SignInsRefused Restarts",
+        )
+        requests.set()
+        offices.provider.is_down = False
         self.start("denver-router")
         self.expect("the provider is back, and the router has started five times", "Restarts")
-        self.passed_over.add("Restarts")
+        self.ignored.add("Restarts")
 
-    def sicken_nodes(self) -> None:
+    def degrade_nodes(self) -> None:
         """Causes a nearly full disk, a wrong clock, an unscraped node and repeated leader changes."""
         used = subprocess.run(["du", "-sm", self.folder / "london"], capture_output=True, text=True, check=True).stdout
         subprocess.run(
@@ -241,34 +262,36 @@ class Month(Watch):
         self.process["boston-second"].start(metrics_listen=address())
         self.process["bangalore"].start(*clock_ahead(5))
         meta = next(shard for shard in self.status()["shards"] if shard["name"] == "meta")
-        heirs = itertools.cycle(meta["voters"])
-        handing = self.keep_doing(lambda: self.offices.run("cluster", "transfer", "meta", next(heirs)), 1)
+        successors = itertools.cycle(meta["voters"])
+        transfers = self.repeat_in_background(
+            lambda: self.offices.run("cluster", "transfer", "meta", next(successors)), 1
+        )
         self.expect(
             "unhealthy nodes",
-            of_all="NodeNotAccepting ClockOff NodesNotWatched ShardLeaderChanges",
-            maybe="ShardLeaderChanges",
+            only_global="NodeNotAccepting ClockOff NodesNotWatched ShardLeaderChanges",
+            tolerated="ShardLeaderChanges",
             NodeNotAccepting="london",
             ClockOff="bangalore",
             NodesNotWatched="boston",
         )
-        handing.set()
+        transfers.set()
         subprocess.run(["mount", "-o", "remount,size=8g", self.folder / "london"], check=True)
         self.start("boston-second")
 
     def lose_processes(self) -> None:
         """Kills one process after another, until none is left."""
         # An office without shards moves no replicas. Its short lease expires soon after only Denver's node is left.
-        asked = self.offices.call("ClusterService/SetOffice", requestId=os.urandom(16).hex(), office=DENVER)
+        response = self.offices.call("ClusterService/SetOffice", requestId=os.urandom(16).hex(), office=DENVER)
         self.offices.tokens["cid"] = self.offices.issue("cid", "--role", "operator")
-        self.offices.call("AccountService/ConfirmAct", "cid", requestId=os.urandom(16).hex(), id=asked["act"]["id"])
-        self.passed_over.add("ShardLeaderChanges")
+        self.offices.call("AccountService/ConfirmAct", "cid", requestId=os.urandom(16).hex(), id=response["act"]["id"])
+        self.ignored.add("ShardLeaderChanges")
         self.process["bangalore"].kill()
         for room in self.rooms * 2:
-            self.keep_doing(lambda room=room: self.offices.say(room, "Anybody?"), 1)
+            self.repeat_in_background(lambda room=room: self.offices.send(room, "Anybody?"), 1)
         self.expect("a node is dead", "NodeDown", "ReplicaBehind", "ReplicaBehind", NodeDown="in bangalore")
         status = self.status()
         voters = {shard["name"]: set(shard["voters"]) for shard in status["shards"]}
-        ids = {self.called(node): node["id"] for node in status["nodes"]}
+        ids = {self.alias(node): node["id"] for node in status["nodes"]}
 
         def stops_shards_but_not_meta(name: str) -> bool:
             lost = {ids[name], ids["bangalore"]}
@@ -281,7 +304,7 @@ class Month(Watch):
             "two nodes are dead",
             "NodeDown ShardsNotLed",
             "ShardWithoutLeader UpstreamFailures",
-            maybe="ShardWithoutLeader ReplicaBehind NotReady",
+            tolerated="ShardWithoutLeader ReplicaBehind NotReady",
         )
         for name in ("boston", "boston-second", "london"):
             self.process[name].kill()
@@ -289,25 +312,27 @@ class Month(Watch):
             "no quorum is left",
             "NodeDown ShardWithoutLeader ShardsNotLed NotReady RoutersNotReady RouterDirectoryStale "
             "OfficeAlone LeaseEnds",
-            maybe="UpstreamFailures ReplicaBehind",
+            tolerated="UpstreamFailures ReplicaBehind",
         )
         self.offices.stop()
         self.expect("nothing is left", "NoNodes NoRouters NotReady")
 
 
 def main(hansard: str, prometheus: str, scanners: str) -> None:
-    with contextlib.ExitStack() as running:
-        month = Month(running, hansard, prometheus, scanners)
-        month.found()
-        month.lose_services()
-        month.abuse()
-        month.lose_the_provider()
-        month.sicken_nodes()
-        month.lose_processes()
+    with contextlib.ExitStack() as cleanup:
+        scenario = Scenario(cleanup, hansard, prometheus, scanners)
+        scenario.bootstrap()
+        scenario.lose_services()
+        scenario.abuse()
+        scenario.lose_the_provider()
+        scenario.degrade_nodes()
+        scenario.lose_processes()
     rules = all_alerts()
-    if untried := rules - month.seen - NIGHTLY:
-        sys.exit(f"alerts_test.py: add steps that trigger {', '.join(sorted(untried))}, here or in alerts_nightly_test.py")
-    print(f"alerts: {len(month.seen)} of {len(rules)} fired on real faults, and were silent otherwise")
+    if untried := rules - scenario.seen - NIGHTLY:
+        sys.exit(
+            f"alerts_test.py: add steps that trigger {', '.join(sorted(untried))}, here or in alerts_nightly_test.py"
+        )
+    print(f"alerts: {len(scenario.seen)} of {len(rules)} fired on real faults, and were silent otherwise")
 
 
 if __name__ == "__main__":

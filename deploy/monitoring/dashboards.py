@@ -5,12 +5,12 @@ from __future__ import annotations
 import dataclasses
 
 # Adds a process's name and site to a metric that has only its address. Addresses and names can repeat across offices.
-WHO = "* on (cluster, instance) group_left (name, site) hansard_build_info"
-EACH = "cluster, instance, name, site"
-NAMED = "{{name}} in {{site}}"
+WITH_PROCESS_NAME = "* on (cluster, instance) group_left (name, site) hansard_build_info"
+PROCESS_LABELS = "cluster, instance, name, site"
+PROCESS_LEGEND = "{{name}} in {{site}}"
 # Joins a shard's display name. A shard that is not placed yet has no name.
 SHARD = 'on (shard) group_left (name) max by (shard, name) (hansard_node_shard_name{name!="-"})'
-OF_SHARD = f"* {SHARD}"
+WITH_SHARD_NAME = f"* {SHARD}"
 RATE = "$__rate_interval"
 
 
@@ -21,7 +21,7 @@ class Panel:
     title: str
     queries: dict[str, str]
     unit: str = "short"
-    told: str = ""
+    description: str = ""
     # Shows a single number instead of a time series.
     stat: bool = False
     # The values from which the number is yellow, and red. They are in descending order if lower is worse.
@@ -31,33 +31,32 @@ class Panel:
 
 @dataclasses.dataclass(frozen=True)
 class Dashboard:
-
     uid: str
     title: str
-    told: str
+    description: str
     rows: dict[str, list[Panel]]
 
 
-def quantiles(metric: str, by: str) -> str:
+def p99(metric: str, by: str) -> str:
     """Returns a query for a histogram's 99th percentile, grouped by the labels in `by`."""
-    steps = f"rate({metric}_bucket[{RATE}]) {WHO}"
-    return f"histogram_quantile(0.99, sum by ({by}, le) ({steps}))"
+    buckets = f"rate({metric}_bucket[{RATE}]) {WITH_PROCESS_NAME}"
+    return f"histogram_quantile(0.99, sum by ({by}, le) ({buckets}))"
 
 
 def by_site(metric: str) -> str:
     """Returns a query that sums a metric for each site."""
-    return f"sum by (site) ({metric} {WHO})"
+    return f"sum by (site) ({metric} {WITH_PROCESS_NAME})"
 
 
 def by_name(metric: str) -> str:
     """Returns a query that adds the process's name and site to a metric."""
-    return f"{metric} {WHO}"
+    return f"{metric} {WITH_PROCESS_NAME}"
 
 
 OVERVIEW = Dashboard(
     uid="hansard",
     title="Hansard",
-    told="Service health, traffic and early warnings.",
+    description="Service health, traffic and early warnings.",
     rows={
         "Status": [
             Panel(
@@ -96,15 +95,15 @@ OVERVIEW = Dashboard(
         "Traffic": [
             Panel(
                 "Messages and other commands per second",
-                {NAMED: f"rate(hansard_node_proposals_total[{RATE}]) {WHO}"},
+                {PROCESS_LEGEND: f"rate(hansard_node_proposals_total[{RATE}]) {WITH_PROCESS_NAME}"},
                 unit="ops",
-                told="Committed commands, by leader node.",
+                description="Committed commands, by leader node.",
             ),
             Panel(
                 "Router-to-node latency (p99)",
-                {NAMED: quantiles("hansard_router_upstream_seconds", EACH)},
+                {PROCESS_LEGEND: p99("hansard_router_upstream_seconds", PROCESS_LABELS)},
                 unit="s",
-                told="Measured at each router. Excludes the network between the router and the client.",
+                description="Measured at each router. Excludes the network between the router and the client.",
             ),
             Panel(
                 "Refused requests",
@@ -117,15 +116,15 @@ OVERVIEW = Dashboard(
             ),
         ],
         "Shards": [
-            Panel("Leaders per node", {NAMED: by_name("hansard_node_leaders")}),
+            Panel("Leaders per node", {PROCESS_LEGEND: by_name("hansard_node_leaders")}),
             Panel(
                 "Replication lag (entries)",
-                {"shard {{name}}": f"max by (shard) (hansard_node_shard_replication_lag_entries) {OF_SHARD}"},
+                {"shard {{name}}": f"max by (shard) (hansard_node_shard_replication_lag_entries) {WITH_SHARD_NAME}"},
             ),
             Panel(
                 "Elections",
-                {"shard {{name}}": f"max by (shard) (changes(hansard_node_shard_term[5m])) {OF_SHARD}"},
-                told="New Raft terms in five minutes. A few are normal during a restart.",
+                {"shard {{name}}": f"max by (shard) (changes(hansard_node_shard_term[5m])) {WITH_SHARD_NAME}"},
+                description="New Raft terms in five minutes. A few are normal during a restart.",
             ),
         ],
     },
@@ -134,50 +133,56 @@ OVERVIEW = Dashboard(
 NODES = Dashboard(
     uid="hansard-nodes",
     title="Hansard: nodes and disks",
-    told="Write latency, disk usage and process resources.",
+    description="Write latency, disk usage and process resources.",
     rows={
         "Latency (p99)": [
-            Panel("Log fsync", {NAMED: quantiles("hansard_node_fsync_seconds", EACH)}, unit="s"),
+            Panel("Log fsync", {PROCESS_LEGEND: p99("hansard_node_fsync_seconds", PROCESS_LABELS)}, unit="s"),
             Panel(
                 "Commit",
-                {NAMED: quantiles("hansard_node_commit_seconds", EACH)},
+                {PROCESS_LEGEND: p99("hansard_node_commit_seconds", PROCESS_LABELS)},
                 unit="s",
-                told="From a leader's proposal until a quorum has synced the entry and it is applied.",
+                description="From a leader's proposal until a quorum has synced the entry and it is applied.",
             ),
-            Panel("Apply", {NAMED: quantiles("hansard_node_apply_seconds", EACH)}, unit="s"),
+            Panel("Apply", {PROCESS_LEGEND: p99("hansard_node_apply_seconds", PROCESS_LABELS)}, unit="s"),
         ],
         "Disks": [
-            Panel("Free space", {NAMED: by_name("hansard_node_disk_free_bytes")}, unit="bytes"),
+            Panel("Free space", {PROCESS_LEGEND: by_name("hansard_node_disk_free_bytes")}, unit="bytes"),
             Panel(
                 "Shard size",
-                {"shard {{name}}": f"max by (shard) (hansard_node_shard_bytes) {OF_SHARD}"},
+                {"shard {{name}}": f"max by (shard) (hansard_node_shard_bytes) {WITH_SHARD_NAME}"},
                 unit="bytes",
-                told="Size per replica, estimated from the number and size of entries.",
+                description="Size per replica, estimated from the number and size of entries.",
             ),
             Panel(
                 "Raft log and database size",
                 {
-                    f"{NAMED} log": by_name("hansard_node_log_bytes"),
-                    f"{NAMED} state": by_name("hansard_node_state_bytes"),
+                    f"{PROCESS_LEGEND} log": by_name("hansard_node_log_bytes"),
+                    f"{PROCESS_LEGEND} state": by_name("hansard_node_state_bytes"),
                 },
                 unit="bytes",
             ),
         ],
         "Resources": [
-            Panel("CPU", {NAMED: f"rate(process_cpu_seconds_total[{RATE}]) {WHO}"}, unit="percentunit"),
-            Panel("Memory", {NAMED: by_name("process_resident_memory_bytes")}, unit="bytes"),
             Panel(
-                "File descriptor usage",
-                {NAMED: by_name("process_open_fds / process_max_fds")},
+                "CPU",
+                {PROCESS_LEGEND: f"rate(process_cpu_seconds_total[{RATE}]) {WITH_PROCESS_NAME}"},
                 unit="percentunit",
             ),
-            Panel("Log queue depth", {NAMED: by_name("hansard_node_log_queue_depth")}),
+            Panel("Memory", {PROCESS_LEGEND: by_name("process_resident_memory_bytes")}, unit="bytes"),
+            Panel(
+                "File descriptor usage",
+                {PROCESS_LEGEND: by_name("process_open_fds / process_max_fds")},
+                unit="percentunit",
+            ),
+            Panel("Log queue depth", {PROCESS_LEGEND: by_name("hansard_node_log_queue_depth")}),
             Panel(
                 "Log write throughput",
-                {NAMED: f"rate(hansard_node_log_written_bytes_total[{RATE}]) {WHO}"},
+                {PROCESS_LEGEND: f"rate(hansard_node_log_written_bytes_total[{RATE}]) {WITH_PROCESS_NAME}"},
                 unit="Bps",
             ),
-            Panel("Clock offset from the median", {NAMED: by_name("hansard_node_clock_ahead_seconds")}, unit="s"),
+            Panel(
+                "Clock offset from the median", {PROCESS_LEGEND: by_name("hansard_node_clock_ahead_seconds")}, unit="s"
+            ),
         ],
     },
 )
@@ -185,13 +190,13 @@ NODES = Dashboard(
 OFFICES = Dashboard(
     uid="hansard-offices",
     title="Hansard: offices",
-    told="Sessions and latency per office, and the network between offices.",
+    description="Sessions and latency per office, and the network between offices.",
     rows={
         "By office": [
             Panel("Sessions", {"{{site}}": by_site("hansard_router_sessions")}),
             Panel(
                 "Router-to-node latency (p99)",
-                {"{{site}}": quantiles("hansard_router_upstream_seconds", "site")},
+                {"{{site}}": p99("hansard_router_upstream_seconds", "site")},
                 unit="s",
             ),
             Panel(
@@ -203,18 +208,18 @@ OFFICES = Dashboard(
         "Routers": [
             Panel(
                 "Frames sent to clients per second",
-                {"{{site}}": f"sum by (site) (rate(hansard_router_frames_out_total[{RATE}]) {WHO})"},
+                {"{{site}}": f"sum by (site) (rate(hansard_router_frames_out_total[{RATE}]) {WITH_PROCESS_NAME})"},
                 unit="ops",
             ),
             Panel(
                 "Failed connections to nodes",
-                {NAMED: f"increase(hansard_router_link_breaks_total[{RATE}]) {WHO}"},
+                {PROCESS_LEGEND: f"increase(hansard_router_link_breaks_total[{RATE}]) {WITH_PROCESS_NAME}"},
             ),
             Panel(
                 "Cluster metadata age",
-                {NAMED: by_name("hansard_router_directory_age_seconds")},
+                {PROCESS_LEGEND: by_name("hansard_router_directory_age_seconds")},
                 unit="s",
-                told="Above 10 s, a router refuses new clients.",
+                description="Above 10 s, a router refuses new clients.",
             ),
         ],
     },

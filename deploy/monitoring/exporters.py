@@ -11,8 +11,8 @@ import http.server
 import time
 import typing
 
-from neighbours import serve
 from offices import Process
+from services import serve
 
 UNIT_STATES = ("active", "activating", "deactivating", "inactive", "failed")
 
@@ -28,12 +28,12 @@ class Exporters:
     """Serves the metrics of both exporters at `address`."""
 
     def __init__(self) -> None:
-        self.figures: dict[str, int] = {}
-        figures = self.figures
+        self.metrics: dict[str, int] = {}
+        metrics = self.metrics
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                body = "".join(f"{series} {value}\n" for series, value in sorted(figures.copy().items())).encode()
+                body = "".join(f"{series} {value}\n" for series, value in sorted(metrics.copy().items())).encode()
                 self.send_response(200)
                 self.send_header("Content-Type", "text/plain; version=0.0.4")
                 self.send_header("Content-Length", str(len(body)))
@@ -47,13 +47,13 @@ class Exporters:
 
     def run_unit(self, name: str, process: Process) -> None:
         """Runs a `oneshot` unit. It has a series for each state, and the current state's value is 1."""
-        now = "inactive" if succeeds(process) else "failed"
+        final_state = "inactive" if succeeds(process) else "failed"
         series = f'node_systemd_unit_state{{name="{name}",type="oneshot",state='
-        self.figures |= {f'{series}"{state}"}}': int(state == now) for state in UNIT_STATES}
+        self.metrics |= {f'{series}"{state}"}}': int(state == final_state) for state in UNIT_STATES}
 
     def run_cronjob(self, name: str, cluster: str, process: Process) -> None:
         """A CronJob that has never succeeded has no last-success time. The label `cluster` identifies the office."""
         labels = f'{{cluster="{cluster}",namespace="hansard",cronjob="{name}"}}'
-        self.figures.setdefault(f"kube_cronjob_created{labels}", int(time.time()))
+        self.metrics.setdefault(f"kube_cronjob_created{labels}", int(time.time()))
         if succeeds(process):
-            self.figures[f"kube_cronjob_status_last_successful_time{labels}"] = int(time.time())
+            self.metrics[f"kube_cronjob_status_last_successful_time{labels}"] = int(time.time())

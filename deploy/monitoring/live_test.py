@@ -39,11 +39,11 @@ class Cluster:
         wait("the cluster is ready", self.ready_file.exists)
         self.ready: Json = json.loads(self.ready_file.read_text(encoding="utf-8"))
 
-    def run(self, who: str, *command: str) -> subprocess.CompletedProcess[bytes]:
+    def run(self, user: str, *command: str) -> subprocess.CompletedProcess[bytes]:
         """Runs a command as a user."""
-        token = self.ready["tokens"].get(who, who)
-        given = {**os.environ, "HANSARD_ROUTER": self.ready["routers"][0]["grpc"], "HANSARD_TOKEN": token}
-        return subprocess.run([self.program, *command], env=given, capture_output=True, check=False)
+        token = self.ready["tokens"].get(user, user)
+        env = {**os.environ, "HANSARD_ROUTER": self.ready["routers"][0]["grpc"], "HANSARD_TOKEN": token}
+        return subprocess.run([self.program, *command], env=env, capture_output=True, check=False)
 
     def dev(self, *command: str) -> None:
         """Runs `hansard dev …` on this cluster."""
@@ -55,10 +55,10 @@ class Cluster:
         self.process.wait()
 
 
-def live(cluster: Cluster) -> None:
+def exercise(cluster: Cluster) -> None:
     """Generates enough load and faults to put data in every panel."""
     load = [cluster.program, "load", "append", "--ready-file", str(cluster.ready_file), "--seconds", "25", "--rate", "300"]
-    talk = subprocess.Popen(load, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+    load_process = subprocess.Popen(load, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
     cluster.run("bob", "cluster", "join", "1")
     cluster.run("bob", "history", "0" * 32)
     cluster.run("no token", "people")
@@ -68,44 +68,44 @@ def live(cluster: Cluster) -> None:
     cluster.dev("restart", "node2")
     cluster.dev("kill", "router2")
     cluster.dev("restart", "router2")
-    talk.wait()
+    load_process.wait()
 
 
-def check(prometheus: Prometheus, begun: float) -> tuple[list[str], Json]:
+def check(prometheus: Prometheus, start_time: float) -> tuple[list[str], Json]:
     """Returns the problems, and the series of each query."""
-    missing, found = [], {}
+    missing, results = [], {}
     for dashboard in dashboards.ALL:
         for panel in (panel for row in dashboard.rows.values() for panel in row):
             for legend, query in panel.queries.items():
-                series = prometheus.series(query.replace(dashboards.RATE, WINDOW), begun)
-                found[f"{dashboard.title}: {panel.title} ({legend})"] = series
+                series = prometheus.series(query.replace(dashboards.RATE, WINDOW), start_time)
+                results[f"{dashboard.title}: {panel.title} ({legend})"] = series
                 if not series:
                     missing.append(f"{dashboard.title}: {panel.title}: {query}")
                 for label in re.findall(r"{{(\w+)}}", legend):
-                    if not all(one["metric"].get(label) for one in series):
+                    if not all(sample["metric"].get(label) for sample in series):
                         missing.append(f"{dashboard.title}: {panel.title}: series without {label}")
     for group in prometheus.get("rules")["groups"]:
         missing += [f"{rule['name']}: {rule['lastError']}" for rule in group["rules"] if rule["health"] != "ok"]
-    return missing, found
+    return missing, results
 
 
 def main(hansard: str, prometheus: str, save: str | None = None) -> int:
-    with tempfile.TemporaryDirectory(prefix="hansard-live") as scratch, contextlib.ExitStack() as running:
+    with tempfile.TemporaryDirectory(prefix="hansard-live") as scratch, contextlib.ExitStack() as cleanup:
         folder = pathlib.Path(scratch)
         cluster = Cluster(hansard, folder)
-        running.callback(cluster.stop)
+        cleanup.callback(cluster.stop)
         targets = [process["metrics"].split("/")[2] for process in cluster.ready["nodes"] + cluster.ready["routers"]]
-        watching = Prometheus(prometheus, folder / "prometheus", targets, RULES.read_text(encoding="utf-8"))
-        running.callback(watching.stop)
-        wait("all processes are scraped", lambda: len(watching.query("up == 1")) == len(targets))
-        begun = time.time()
-        live(cluster)
-        missing, found = check(watching, begun)
+        server = Prometheus(prometheus, folder / "prometheus", targets, RULES.read_text(encoding="utf-8"))
+        cleanup.callback(server.stop)
+        wait("all processes are scraped", lambda: len(server.query("up == 1")) == len(targets))
+        start_time = time.time()
+        exercise(cluster)
+        missing, results = check(server, start_time)
         if save:
-            pathlib.Path(save).write_text(json.dumps(found), encoding="utf-8")
+            pathlib.Path(save).write_text(json.dumps(results), encoding="utf-8")
     print("\n".join(missing), end="\n" if missing else "", file=sys.stderr)
     if not missing:
-        print(f"dashboards: {len(found)} queries return data, and all alert rules can be evaluated")
+        print(f"dashboards: {len(results)} queries return data, and all alert rules can be evaluated")
     return int(bool(missing))
 
 

@@ -12,7 +12,7 @@ import ssl
 import threading
 
 
-def speaking_as(role: str, side: ssl.Purpose, folder: pathlib.Path) -> ssl.SSLContext:
+def tls_context(role: str, side: ssl.Purpose, folder: pathlib.Path) -> ssl.SSLContext:
     context = ssl.create_default_context(side, cafile=folder / "ca.crt")
     # The CA from make-secrets.sh may lack extensions that newer Python versions require.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
@@ -25,10 +25,10 @@ class LossyLink:
     """Forwards connections from `address` to `node` until this process exits."""
 
     def __init__(self, node: str, folder: pathlib.Path) -> None:
-        self.node, self.as_router = node, speaking_as("router", ssl.Purpose.SERVER_AUTH, folder)
+        self.node, self.as_router = node, tls_context("router", ssl.Purpose.SERVER_AUTH, folder)
         # The room id and the text of the entry to drop. Reset to None once the entry is dropped.
-        self.to_lose: tuple[bytes, bytes] | None = None
-        loop, as_node = asyncio.new_event_loop(), speaking_as("node", ssl.Purpose.CLIENT_AUTH, folder)
+        self.to_drop: tuple[bytes, bytes] | None = None
+        loop, as_node = asyncio.new_event_loop(), tls_context("node", ssl.Purpose.CLIENT_AUTH, folder)
         server = loop.run_until_complete(asyncio.start_server(self.link, "127.0.0.1", 0, ssl=as_node))
         self.address = f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
         threading.Thread(target=loop.run_forever, daemon=True).start()
@@ -39,19 +39,19 @@ class LossyLink:
             from_node, to_node = await asyncio.open_connection(
                 host, port, ssl=self.as_router, server_hostname="node.hansard.internal"
             )
-            await asyncio.gather(self.pass_on(from_router, to_node, False), self.pass_on(from_node, to_router, True))
+            await asyncio.gather(self.forward(from_router, to_node, False), self.forward(from_node, to_router, True))
 
-    async def pass_on(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, is_lossy: bool) -> None:
+    async def forward(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, is_lossy: bool) -> None:
         with contextlib.suppress(OSError), contextlib.closing(writer):
-            while came := await reader.read(1 << 16):
-                writer.write(self.lose(came) if is_lossy else came)
+            while chunk := await reader.read(1 << 16):
+                writer.write(self.drop_entry(chunk) if is_lossy else chunk)
                 await writer.drain()
 
-    def lose(self, came: bytes) -> bytes:
+    def drop_entry(self, chunk: bytes) -> bytes:
         """Drops the entry by changing its room id to one without followers. Lengths stay the same, so frames need no
         parsing.
         """
-        if not self.to_lose or not all(part in came for part in self.to_lose):
-            return came
-        room, self.to_lose = self.to_lose[0], None
-        return came.replace(room, room[::-1])
+        if not self.to_drop or not all(part in chunk for part in self.to_drop):
+            return chunk
+        room, self.to_drop = self.to_drop[0], None
+        return chunk.replace(room, room[::-1])

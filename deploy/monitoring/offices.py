@@ -13,8 +13,8 @@ import subprocess
 import typing
 import urllib.request
 
-from neighbours import Provider, configure_clamd
 from prometheus import Json, free_port, wait
+from services import Provider, configure_clamd
 
 # Maps each node's alias in the tests to its office and its name. The first three are the initial nodes.
 NODES = {
@@ -46,10 +46,10 @@ class Process:
     settings: dict[str, str]
     child: subprocess.Popen[bytes] | None = None
 
-    def start(self, *wrapper: str, **changed: str) -> None:
+    def start(self, *wrapper: str, **overrides: str) -> None:
         """Starts or restarts the process through the command `wrapper`. `overrides` are settings for this run only."""
         self.kill()
-        settings = {f"HANSARD_{name.upper()}": value for name, value in (self.settings | changed).items()}
+        settings = {f"HANSARD_{name.upper()}": value for name, value in (self.settings | overrides).items()}
         with open(self.log, "ab") as log:
             self.child = subprocess.Popen([*wrapper, *self.command], env=os.environ | settings, stdout=log, stderr=log)
 
@@ -80,24 +80,24 @@ class Offices:
         self.provider = Provider(self.output("token", "keys", f"{folder}/signing.key"))
         self.tokens = {"ann": self.issue("ann", "--role", "operator"), "bob": self.issue("bob")}
         listen = {node: address() for node in nodes}
-        founders = list(nodes)[:3]
-        self.seeds = ",".join(listen[node] for node in founders)
+        initial_nodes = list(nodes)[:3]
+        self.seeds = ",".join(listen[node] for node in initial_nodes)
         for node in nodes:
             site, name = NODES[node]
             (folder / node).mkdir()
-            own = {"name": name, "site": site, "listen": listen[node], "data": f"{folder}/{node}/data"}
-            founding = {"seeds": self.seeds, "bootstrap_expect": str(len(founders) if node in founders else 0)}
-            self.add(node, ["node"], metrics_listen=address(), **own, **founding, **self.certificate("node"))
+            identity = {"name": name, "site": site, "listen": listen[node], "data": f"{folder}/{node}/data"}
+            bootstrap = {"seeds": self.seeds, "bootstrap_expect": str(len(initial_nodes) if node in initial_nodes else 0)}
+            self.add(node, ["node"], metrics_listen=address(), **identity, **bootstrap, **self.certificate("node"))
         for router in routers:
             self.add_router(router, ROUTERS[router])
 
     def certificate(self, role: str) -> dict[str, str]:
-        own = f"{self.folder}/{role}"
-        return {"tls_cert": f"{own}.crt", "tls_key": f"{own}.key", "tls_ca": f"{self.folder}/ca.crt"}
+        prefix = f"{self.folder}/{role}"
+        return {"tls_cert": f"{prefix}.crt", "tls_key": f"{prefix}.key", "tls_ca": f"{self.folder}/ca.crt"}
 
-    def add(self, called: str, arguments: list[str], **settings: str) -> Process:
-        self.processes[called] = Process([self.program, *arguments], self.folder / f"{called}.log", settings)
-        return self.processes[called]
+    def add(self, alias: str, arguments: list[str], **settings: str) -> Process:
+        self.processes[alias] = Process([self.program, *arguments], self.folder / f"{alias}.log", settings)
+        return self.processes[alias]
 
     def add_router(self, name: str, site: str) -> Process:
         ports = {f"{purpose}_listen": address() for purpose in ("grpc", "ws", "metrics")}
@@ -105,8 +105,8 @@ class Offices:
         cluster = {"nodes": self.seeds, "files": f"{self.folder}/files", **self.certificate("router")}
         return self.add(name, ["router"], name=name, site=site, **ports, **sign_in, **cluster)
 
-    def add_worker(self, called: str, arguments: list[str], **settings: str) -> Process:
-        return self.add(called, ["worker", *arguments], nodes=self.seeds, **self.certificate("worker"), **settings)
+    def add_worker(self, alias: str, arguments: list[str], **settings: str) -> Process:
+        return self.add(alias, ["worker", *arguments], nodes=self.seeds, **self.certificate("worker"), **settings)
 
     def add_scanner(self, scanners: str) -> None:
         """Adds the process `clamd` and the worker `scan`. `scanners` is the output of `scripts/tools.sh scanners`."""
@@ -127,38 +127,38 @@ class Offices:
             wait(f"{name} is ready", self.processes[name].is_ready, self.processes[name].log.read_text)
 
     def output(self, *arguments: str, env: dict[str, str] | None = None) -> str:
-        done = subprocess.run([self.program, *arguments], env=env, capture_output=True, text=True, check=False)
-        if done.returncode:
-            raise ChildProcessError(f"hansard {' '.join(arguments)}: {done.stderr}")
-        return done.stdout.strip()
+        result = subprocess.run([self.program, *arguments], env=env, capture_output=True, text=True, check=False)
+        if result.returncode:
+            raise ChildProcessError(f"hansard {' '.join(arguments)}: {result.stderr}")
+        return result.stdout.strip()
 
-    def issue(self, person: str, *more: str) -> str:
+    def issue(self, person: str, *options: str) -> str:
         """Issues a token signed with the provider's key."""
         signed = ["--key", f"{self.folder}/signing.key", "--issuer", self.provider.url]
-        return self.output("token", "issue", "--subject", person, *signed, *more)
+        return self.output("token", "issue", "--subject", person, *signed, *options)
 
     def run(self, *arguments: str) -> str:
         """Runs a command as an operator, through Boston's router."""
         router = f"http://{self.processes['boston-router'].settings['grpc_listen']}"
-        given = {"HANSARD_ROUTER": router, "HANSARD_TOKEN": self.tokens["ann"]}
-        return self.output(*arguments, env=os.environ | given)
+        credentials = {"HANSARD_ROUTER": router, "HANSARD_TOKEN": self.tokens["ann"]}
+        return self.output(*arguments, env=os.environ | credentials)
 
     def post(self, path: str, body: Json, token: str, router: str = "boston-router") -> Json:
         """Sends a JSON request. Raises `OSError` if it is refused."""
         url = f"http://{self.processes[router].settings['ws_listen']}{path}"
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
-        with urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=20) as got:
-            return json.load(got)
+        with urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=20) as response:
+            return json.load(response)
 
-    def call(self, method: str, who: str = "ann", router: str = "boston-router", **body: typing.Any) -> Json:
-        return self.post(f"/v1/call/{method}", body, self.tokens[who], router)
+    def call(self, method: str, caller: str = "ann", router: str = "boston-router", **body: typing.Any) -> Json:
+        return self.post(f"/v1/call/{method}", body, self.tokens[caller], router)
 
-    def create_room(self, name: str, who: str = "ann") -> str:
-        made = self.call("RoomService/CreateRoom", who, requestId=os.urandom(16).hex(), name=name)
-        return str(made["room"]["id"])
+    def create_room(self, name: str, caller: str = "ann") -> str:
+        response = self.call("RoomService/CreateRoom", caller, requestId=os.urandom(16).hex(), name=name)
+        return str(response["room"]["id"])
 
-    def say(self, room: str, text: str, who: str = "ann", router: str = "boston-router") -> None:
-        self.call("MessageService/SendMessage", who, router, requestId=os.urandom(16).hex(), room=room, text=text)
+    def send(self, room: str, text: str, caller: str = "ann", router: str = "boston-router") -> None:
+        self.call("MessageService/SendMessage", caller, router, requestId=os.urandom(16).hex(), room=room, text=text)
 
     def stop(self) -> None:
         for process in self.processes.values():

@@ -15,34 +15,35 @@ import urllib.request
 
 RULES = pathlib.Path(__file__).parents[1] / "k8s/base/shared/alerts.yaml"
 SCRAPE_SECONDS = 1
-PATIENCE_SECONDS = 120
+TIMEOUT_SECONDS = 120
 
 Json = typing.Any
 
-given_ports: set[int] = set()
+allocated_ports: set[int] = set()
 
 
 def free_port() -> int:
-    """Returns an unused port. It never returns the same port twice, since the earlier process may not have started yet.
-    """
+    """Returns an unused port. It never returns the same port twice, since the earlier process may not have started yet."""
     while True:
         with socket.socket() as listener:
             listener.bind(("127.0.0.1", 0))
             port = int(listener.getsockname()[1])
-        if port not in given_ports:
-            given_ports.add(port)
+        if port not in allocated_ports:
+            allocated_ports.add(port)
             return port
 
 
-def wait(what: str, done: typing.Callable[[], object], instead: typing.Callable[[], str] = str) -> None:
+def wait(description: str, condition: typing.Callable[[], object], diagnostics: typing.Callable[[], str] = str) -> None:
     """Polls until `condition` is true. On timeout, exits with the text that `diagnostics` returns."""
-    end = time.monotonic() + PATIENCE_SECONDS
+    deadline = time.monotonic() + TIMEOUT_SECONDS
     while True:
         with contextlib.suppress(OSError, ValueError):
-            if done():
+            if condition():
                 return
-        if time.monotonic() > end:
-            sys.exit(f"{sys.argv[0]}: timed out after {PATIENCE_SECONDS} s waiting until: {what}\n{instead()}")
+        if time.monotonic() > deadline:
+            sys.exit(
+                f"{sys.argv[0]}: timed out after {TIMEOUT_SECONDS} s waiting until: {description}\n{diagnostics()}"
+            )
         time.sleep(0.2)
 
 
@@ -65,19 +66,23 @@ class Prometheus:
         with open(folder / "log", "wb") as log:
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
 
-    def get(self, what: str, **asked: str) -> Json:
+    def get(self, endpoint: str, **parameters: str) -> Json:
         """Calls the HTTP API and returns the response's data."""
-        with urllib.request.urlopen(f"{self.url}/{what}?{urllib.parse.urlencode(asked)}", timeout=30) as answer:
-            return json.load(answer)["data"]
+        with urllib.request.urlopen(
+            f"{self.url}/{endpoint}?{urllib.parse.urlencode(parameters)}", timeout=30
+        ) as response:
+            return json.load(response)["data"]
 
     def query(self, query: str) -> list[Json]:
         """Runs an instant query."""
         return list(self.get("query", query=query)["result"])
 
-    def series(self, query: str, begun: float) -> Json:
+    def series(self, query: str, start_time: float) -> Json:
         """Runs a range query as a panel would. Returns the series that have at least one number."""
-        found = self.get("query_range", query=query, start=str(begun), end=str(time.time()), step=str(SCRAPE_SECONDS))
-        return [series for series in found["result"] if any(value != "NaN" for _, value in series["values"])]
+        response = self.get(
+            "query_range", query=query, start=str(start_time), end=str(time.time()), step=str(SCRAPE_SECONDS)
+        )
+        return [series for series in response["result"] if any(value != "NaN" for _, value in series["values"])]
 
     def alerts(self) -> list[Json]:
         """Returns the firing and pending alerts."""

@@ -24,7 +24,7 @@ COLUMNS = 24
 Json = dict[str, typing.Any]
 
 
-def panel_json(panel: dashboards.Panel, place: Json, number: int) -> Json:
+def panel_json(panel: dashboards.Panel, position: Json, number: int) -> Json:
     """Returns a panel in Grafana's format."""
     defaults: Json = {"unit": panel.unit}
     if panel.thresholds:
@@ -36,8 +36,8 @@ def panel_json(panel: dashboards.Panel, place: Json, number: int) -> Json:
             steps.pop(1)
         defaults["thresholds"] = {"mode": "absolute", "steps": [{"color": color, "value": value} for color, value in steps]}
     targets = [
-        {"refId": chr(ord("A") + at), "datasource": SOURCE, "expr": query, "legendFormat": legend}
-        for at, (legend, query) in enumerate(panel.queries.items())
+        {"refId": chr(ord("A") + index), "datasource": SOURCE, "expr": query, "legendFormat": legend}
+        for index, (legend, query) in enumerate(panel.queries.items())
     ]
     options: Json = {"legend": {"displayMode": "list", "placement": "bottom", "showLegend": True, "calcs": []}}
     if panel.stat:
@@ -46,9 +46,9 @@ def panel_json(panel: dashboards.Panel, place: Json, number: int) -> Json:
         "id": number,
         "type": "stat" if panel.stat else "timeseries",
         "title": panel.title,
-        "description": panel.told,
+        "description": panel.description,
         "datasource": SOURCE,
-        "gridPos": place,
+        "gridPos": position,
         "fieldConfig": {"defaults": defaults, "overrides": []},
         "options": options,
         "targets": targets,
@@ -60,22 +60,22 @@ def dashboard_json(dashboard: dashboards.Dashboard) -> Json:
     panels: list[Json] = []
     top = 0
     for title, row in dashboard.rows.items():
-        place = {"x": 0, "y": top, "w": COLUMNS, "h": 1}
-        panels.append({"id": len(panels) + 1, "type": "row", "title": title, "collapsed": False, "gridPos": place, "panels": []})
+        position = {"x": 0, "y": top, "w": COLUMNS, "h": 1}
+        panels.append({"id": len(panels) + 1, "type": "row", "title": title, "collapsed": False, "gridPos": position, "panels": []})
         top, left = top + 1, 0
         height = 4 if row[0].stat else 8
         for panel in row:
             if left + panel.width > COLUMNS:
                 top, left = top + height, 0
-            place = {"x": left, "y": top, "w": panel.width, "h": height}
-            panels.append(panel_json(panel, place, len(panels) + 1))
+            position = {"x": left, "y": top, "w": panel.width, "h": height}
+            panels.append(panel_json(panel, position, len(panels) + 1))
             left += panel.width
         top += height
     source = {"name": "source", "label": "Prometheus", "type": "datasource", "query": "prometheus"}
     return {
         "uid": dashboard.uid,
         "title": dashboard.title,
-        "description": dashboard.told,
+        "description": dashboard.description,
         "tags": ["hansard"],
         "schemaVersion": 39,
         "refresh": "30s",
@@ -102,11 +102,11 @@ spec:
 
 def files() -> dict[pathlib.Path, str]:
     """Returns the content of every generated file, by path."""
-    written = {COMPONENT / "rules.yaml": rules_yaml()}
+    contents = {COMPONENT / "rules.yaml": rules_yaml()}
     for dashboard in dashboards.ALL:
         text = json.dumps(dashboard_json(dashboard), indent=1, ensure_ascii=False)
-        written[COMPONENT / "dashboards" / f"{dashboard.uid}.json"] = text + "\n"
-    return written
+        contents[COMPONENT / "dashboards" / f"{dashboard.uid}.json"] = text + "\n"
+    return contents
 
 
 def main(arguments: list[str]) -> int:

@@ -17,17 +17,23 @@ ADMIN, PASSWORD = f"cn=admin,{BASE}", "a password"
 class Slapd:
     """`install_dir` is the output of `scripts/tools.sh slapd`. The constructor does not start the server."""
 
-    def __init__(self, place: str, folder: pathlib.Path) -> None:
+    def __init__(self, install_dir: str, folder: pathlib.Path) -> None:
         folder.mkdir()
-        self.place, self.url = place, f"ldap://{address()}"
-        self.unpacked = ["env", f"LD_LIBRARY_PATH={glob.glob(f'{place}/usr/lib/*-linux-gnu')[0]}", "LDAPNOINIT=1"]
-        schemas = [f"include {place}/etc/ldap/schema/{name}.schema" for name in ("core", "cosine", "inetorgperson")]
-        modules = [f"modulepath {place}/usr/lib/ldap", "moduleload back_mdb", f"pidfile {folder}/pid"]
+        self.install_dir, self.url = install_dir, f"ldap://{address()}"
+        self.env_prefix = [
+            "env",
+            f"LD_LIBRARY_PATH={glob.glob(f'{install_dir}/usr/lib/*-linux-gnu')[0]}",
+            "LDAPNOINIT=1",
+        ]
+        schemas = [
+            f"include {install_dir}/etc/ldap/schema/{name}.schema" for name in ("core", "cosine", "inetorgperson")
+        ]
+        modules = [f"modulepath {install_dir}/usr/lib/ldap", "moduleload back_mdb", f"pidfile {folder}/pid"]
         database = ["database mdb", f"directory {folder}", f"suffix {BASE}", f"rootdn {ADMIN}", f'rootpw "{PASSWORD}"']
         (folder / "slapd.conf").write_text("\n".join([*schemas, *modules, *database, ""]))
         # A debug level keeps slapd in the foreground.
-        command = [f"{place}/usr/sbin/slapd", "-d", "0", "-h", self.url, "-f", f"{folder}/slapd.conf"]
-        self.process = Process([*self.unpacked, *command], folder / "log", {})
+        command = [f"{install_dir}/usr/sbin/slapd", "-d", "0", "-h", self.url, "-f", f"{folder}/slapd.conf"]
+        self.process = Process([*self.env_prefix, *command], folder / "log", {})
 
     def start(self) -> None:
         self.process.start()
@@ -47,7 +53,7 @@ class Slapd:
         self.change("\n".join(f"dn: uid={person},{BASE}\nchangetype: delete\n" for person in people))
 
     def change(self, ldif: str) -> None:
-        command = [f"{self.place}/usr/bin/ldapmodify", "-a", "-x", "-H", self.url, "-D", ADMIN, "-w", PASSWORD]
-        done = subprocess.run([*self.unpacked, *command], input=ldif, capture_output=True, text=True, check=False)
-        if done.returncode:
-            raise ChildProcessError(f"ldapmodify: {done.stderr}")
+        command = [f"{self.install_dir}/usr/bin/ldapmodify", "-a", "-x", "-H", self.url, "-D", ADMIN, "-w", PASSWORD]
+        result = subprocess.run([*self.env_prefix, *command], input=ldif, capture_output=True, text=True, check=False)
+        if result.returncode:
+            raise ChildProcessError(f"ldapmodify: {result.stderr}")

@@ -65,7 +65,7 @@ def run(job: Job, *, echo: bool) -> Result:
     """Runs a job and writes its log. With `echo`, the log is also printed as it grows."""
     LOGS.mkdir(parents=True, exist_ok=True)
     path = LOGS / (re.sub(r"\W+", "-", job.name)[:200] + ".log")
-    parser, began = Parser(job.prefix), time.monotonic()
+    parser, start = Parser(job.prefix), time.monotonic()
     if echo:
         print(f"-- {job.name}", flush=True)
     with path.open("w", buffering=1) as log:
@@ -82,7 +82,7 @@ def run(job: Job, *, echo: bool) -> Result:
     if complete:
         missing = set(job.tests) - {test.name for test in tests}
         tests += [Test(name, "failed", detail="The program reported no result.") for name in sorted(missing)]
-    result = Result(job.name, time.monotonic() - began, str(path), complete, tests)
+    result = Result(job.name, time.monotonic() - start, str(path), complete, tests)
     print(f"-- {job.name}: {'FAILED' if result.failures else 'ok'} after {result.seconds:.0f} s", flush=True)
     return result
 
@@ -94,16 +94,16 @@ def rerun_failures(job: Job, result: Result) -> None:
     for test in result.failures:
         if test.name.startswith(tuple(job.suite.never_retry)):
             continue
-        again = run(job.only(test.name), echo=False)
-        passed = [other.name for other in again.tests if other.state == "passed"]
-        if passed and not again.failures and test.name in (job.name, *passed):
+        rerun = run(job.only(test.name), echo=False)
+        passed = [other.name for other in rerun.tests if other.state == "passed"]
+        if passed and not rerun.failures and test.name in (job.name, *passed):
             test.state = "flaky"
 
 
-def run_stage(jobs: list[Job], at_once: int) -> list[Result]:
+def run_stage(jobs: list[Job], concurrency: int) -> list[Result]:
     """Runs jobs in order, `concurrency` at a time. Reruns start when all have finished, so that each runs by itself."""
-    with concurrent.futures.ThreadPoolExecutor(at_once) as pool:
-        results = list(pool.map(lambda job: run(job, echo=at_once == 1), jobs))
+    with concurrent.futures.ThreadPoolExecutor(concurrency) as pool:
+        results = list(pool.map(lambda job: run(job, echo=concurrency == 1), jobs))
     for job, result in zip(jobs, results, strict=True):
         rerun_failures(job, result)
     return results

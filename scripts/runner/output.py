@@ -43,9 +43,9 @@ class Parser:
 
     def feed(self, line: str) -> str | None:
         """Takes a line of output. Returns the text to log for it, if any."""
-        found = EVENT.search(line)
+        match = EVENT.search(line)
         try:
-            event = json.loads(found[0]) if found else None
+            event = json.loads(match[0]) if match else None
         except ValueError:
             event = None
         if event is None:

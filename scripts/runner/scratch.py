@@ -12,7 +12,7 @@ MEMORY = "/dev/shm"
 NEEDED_BYTES = 8 << 30
 
 
-def has_room() -> bool:
+def has_space() -> bool:
     if not os.access(MEMORY, os.W_OK):
         return False
     stats = os.statvfs(MEMORY)
@@ -22,7 +22,7 @@ def has_room() -> bool:
 @contextlib.contextmanager
 def in_memory() -> Iterator[None]:
     """Points TMPDIR to a new directory in memory, unless the user has set it or memory is short."""
-    if "TMPDIR" in os.environ or not has_room():
+    if "TMPDIR" in os.environ or not has_space():
         yield
         return
     # The name is short, because the paths of Unix sockets below it are limited to 107 bytes.

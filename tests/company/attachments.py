@@ -9,8 +9,10 @@ import zlib
 
 def picture(rng: random.Random, width: int = 640, height: int = 400) -> bytes:
     """Returns a PNG of hills below a sky."""
-    greens = [bytes((70 + 9 * near, 150 - 22 * near, 80 - 6 * near)) for near in range(4)]
-    hills = [(0.3 + 0.12 * near + rng.uniform(0, 0.1), rng.randint(2, 90), green) for near, green in enumerate(greens)]
+    greens = [bytes((70 + 9 * depth, 150 - 22 * depth, 80 - 6 * depth)) for depth in range(4)]
+    hills = [
+        (0.3 + 0.12 * depth + rng.uniform(0, 0.1), rng.randint(2, 90), green) for depth, green in enumerate(greens)
+    ]
     rows = bytearray()
     for y in range(height):
         rows.append(0)
@@ -39,16 +41,18 @@ def pdf(text: str) -> bytes:
     objects = (
         b"<< /Type /Catalog /Pages 2 0 R >>",
         b"<< /Type /Pages /Kids [3 0 R] /Count 1 >>",
-        (b"<< /Type /Page /Parent 2 0 R /MediaBox [0 0 595 842] /Contents 4 0 R /Resources << /Font << /F1 5 0 R >> >> "
-        b">>"),
+        (
+            b"<< /Type /Page /Parent 2 0 R /MediaBox [0 0 595 842] /Contents 4 0 R /Resources << /Font << /F1 5 0 R >> >> "
+            b">>"
+        ),
         b"<< /Length %d >>\nstream\n%s\nendstream" % (len(line), line),
         b"<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>",
     )
-    out, places = bytearray(b"%PDF-1.4\n"), []
+    out, offsets = bytearray(b"%PDF-1.4\n"), []
     for number, content in enumerate(objects, 1):
-        places.append(len(out))
+        offsets.append(len(out))
         out += b"%d 0 obj\n%s\nendobj\n" % (number, content)
-    table = b"".join(b"%010d 00000 n \n" % place for place in places)
+    table = b"".join(b"%010d 00000 n \n" % offset for offset in offsets)
     end = b"xref\n0 6\n0000000000 65535 f \n%strailer\n<< /Size 6 /Root 1 0 R >>\nstartxref\n%d\n%%%%EOF\n" % (
         table,
         len(out),
@@ -84,7 +88,7 @@ def document(*paragraphs: str) -> bytes:
 def attachments(rng: random.Random) -> dict[str, bytes]:
     """Returns the content of each attachment, by file name."""
     readings = "".join(f"2026-01-{day:02},A-17,{rng.uniform(380, 420):.1f}\n" for day in range(1, 32))
-    long = (
+    long_name = (
         "Protokoll der Durchflussmengenmessgerätekalibrierung "
         + "und aller Nachmessungen " * 7
         + "(endgültig, 2. Fassung).txt"
@@ -94,6 +98,6 @@ def attachments(rng: random.Random) -> dict[str, bytes]:
         "mounting.pdf": pdf("How to mount the flow meter"),
         "readings.csv": f"day,unit,litres\n{readings}".encode(),
         "offer.docx": document("Offer", "Twelve flow meters, with mounting and a year of service."),
-        long: b"Alles in Ordnung.\n",
+        long_name: b"Alles in Ordnung.\n",
         "empty.txt": b"",
     }

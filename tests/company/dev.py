@@ -18,7 +18,7 @@ from typing import Any, Self
 Json = dict[str, Any]
 
 # Seconds to wait for a cluster to start or stop, or for a response. It is generous, so that slow machines pass.
-PATIENCE = 120
+TIMEOUT_SECONDS = 120
 SERVICES = {
     "AccountService": "AskAct ConfirmAct CreateBot SetPersonZone",
     "AuditService": "AskScope DecideReview EraseMessages ListReviews SaveCase",
@@ -33,10 +33,10 @@ SERVICE_OF = {method: service for service, methods in SERVICES.items() for metho
 class Refused(Exception):
     """A refused call, with its error reason."""
 
-    def __init__(self, what: str, status: int, said: Json) -> None:
-        details = said.get("details") or [{}]
+    def __init__(self, action: str, status: int, error: Json) -> None:
+        details = error.get("details") or [{}]
         self.reason = str(details[0].get("reason", ""))
-        super().__init__(f"{what}: {status} {self.reason}: {said.get('message') or said.get('detail') or said}")
+        super().__init__(f"{action}: {status} {self.reason}: {error.get('message') or error.get('detail') or error}")
 
 
 class Dev:
@@ -54,7 +54,7 @@ class Dev:
         # After a failure no more requests are sent, so that all threads finish.
         self.has_failed = False
         # Request ids are a random prefix plus a counter. They are unique, and ascending ids are cheaper for the nodes.
-        self._drawn, self._count = secrets.token_hex(10), itertools.count()
+        self._id_prefix, self._count = secrets.token_hex(10), itertools.count()
 
     def __enter__(self) -> Self:
         ready = self._ready
@@ -64,18 +64,18 @@ class Dev:
             ready = self.data / "company" / "ready.json"
             ready.unlink(missing_ok=True)
             self._start("dev", "--data", self.data, "--ready-file", ready, *self.options)
-            self._until("the cluster is ready", ready.exists)
-        found = json.loads(ready.read_text())
-        self.ready: Json = found
-        self.address = found["routers"][0]["ws"].split("/")[2]
-        self.outside = self._door()
+            self._wait_until("the cluster is ready", ready.exists)
+        cluster = json.loads(ready.read_text())
+        self.ready: Json = cluster
+        self.address = cluster["routers"][0]["ws"].split("/")[2]
+        self.outside = self._start_dmz_router()
         return self
 
     def __exit__(self, _: type[BaseException] | None, __: BaseException | None, ___: TracebackType | None) -> None:
         for process in reversed(self._processes):
             process.send_signal(signal.SIGINT)
             try:
-                process.wait(PATIENCE)
+                process.wait(TIMEOUT_SECONDS)
             except subprocess.TimeoutExpired:
                 process.kill()
         if self._ready is None:
@@ -90,18 +90,18 @@ class Dev:
             self._processes.append(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=out, stderr=out))
         return log
 
-    def _until(self, what: str, done: Callable[[], Any], pause: float = 0.05) -> Any:
-        until = time.monotonic() + PATIENCE
-        while not (answer := done()):
-            if self._processes and self._processes[-1].poll() is not None or time.monotonic() > until:
+    def _wait_until(self, description: str, condition: Callable[[], Any], pause: float = 0.05) -> Any:
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while not (value := condition()):
+            if self._processes and self._processes[-1].poll() is not None or time.monotonic() > deadline:
                 logs = "\n".join(path.read_text()[-2000:] for path in (self.data / "company").glob("*.log"))
-                raise SystemExit(f"gave up waiting until: {what}\n{logs}")
+                raise SystemExit(f"gave up waiting until: {description}\n{logs}")
             time.sleep(pause)
-        return answer
+        return value
 
-    def _door(self) -> str:
+    def _start_dmz_router(self) -> str:
         """Starts a DMZ router for external users, which `hansard dev` lacks. Returns its address."""
-        listen = [f"--{of}-listen=127.0.0.1:0" for of in ("grpc", "ws", "metrics")]
+        listen = [f"--{protocol}-listen=127.0.0.1:0" for protocol in ("grpc", "ws", "metrics")]
         log = self._start("router", "--config", self.data / "dev/router1.toml", "--zone=dmz", *listen)
 
         def addresses() -> Json | None:
@@ -109,51 +109,55 @@ class Dev:
             runs = [json.loads(line) for line in lines if b'"router runs"' in line and line.endswith(b"\n")]
             return runs[0] if runs else None
 
-        found: Json = self._until("the DMZ router runs", addresses)
-        self._until("the DMZ router is ready", lambda: self.http("GET", found["metrics"], "/readyz")[0] == 200)
-        return str(found["ws"])
+        started: Json = self._wait_until("the DMZ router runs", addresses)
+        self._wait_until("the DMZ router is ready", lambda: self.http("GET", started["metrics"], "/readyz")[0] == 200)
+        return str(started["ws"])
 
-    def command(self, *arguments: str | pathlib.Path, who: str | None = None) -> str:
+    def command(self, *arguments: str | pathlib.Path, caller: str | None = None) -> str:
         """Runs a CLI command, optionally as a user, and returns its output."""
-        own = {"HANSARD_TOKEN": self.token(who), "HANSARD_ROUTER": self.ready["routers"][0]["grpc"]} if who else {}
-        done = subprocess.run([self.hansard, *arguments], env=os.environ | own, capture_output=True, text=True, check=False)
-        if done.returncode:
+        credentials = (
+            {"HANSARD_TOKEN": self.token(caller), "HANSARD_ROUTER": self.ready["routers"][0]["grpc"]} if caller else {}
+        )
+        result = subprocess.run(
+            [self.hansard, *arguments], env=os.environ | credentials, capture_output=True, text=True, check=False
+        )
+        if result.returncode:
             raise Refused(
-                f"hansard {arguments[0]} {arguments[1]}", done.returncode, {"message": done.stderr or done.stdout}
+                f"hansard {arguments[0]} {arguments[1]}", result.returncode, {"message": result.stderr or result.stdout}
             )
-        return done.stdout.strip()
+        return result.stdout.strip()
 
-    def token(self, who: str) -> str:
+    def token(self, caller: str) -> str:
         """Returns the token stored by `set_token`, or else a token from the development issuer."""
-        with self._issuing.setdefault(who, threading.Lock()):
-            if who not in self._tokens:
-                known = self.ready["tokens"].get(who)
-                self._tokens[who] = known or self.command("token", "issue", "--subject", who, "--data", self.data)
-        return self._tokens[who]
+        with self._issuing.setdefault(caller, threading.Lock()):
+            if caller not in self._tokens:
+                known = self.ready["tokens"].get(caller)
+                self._tokens[caller] = known or self.command("token", "issue", "--subject", caller, "--data", self.data)
+        return self._tokens[caller]
 
-    def keep(self, who: str, token: str) -> None:
-        self._tokens[who] = token
+    def set_token(self, caller: str, token: str) -> None:
+        self._tokens[caller] = token
 
-    def come_back(self, who: str) -> None:
+    def wait_until_readmitted(self, caller: str) -> None:
         """Waits until a new token of a reactivated user is accepted.
 
         Routers allow for an issuer whose clock is ahead, so they also refuse tokens issued just after a revocation.
         """
 
         def admitted() -> bool:
-            self._tokens.pop(who, None)
+            self._tokens.pop(caller, None)
             try:
-                self.call(who, "ListRooms")
+                self.call(caller, "ListRooms")
             except Refused as refused:
                 if refused.reason not in ("TOKEN_REVOKED", "PERSON_INACTIVE"):
                     raise
                 return False
             return True
 
-        self._until(f"{who} can sign in again", admitted, pause=0.5)
+        self._wait_until(f"{caller} can sign in again", admitted, pause=0.5)
 
     def request_id(self) -> str:
-        return f"{self._drawn}{next(self._count):012x}"
+        return f"{self._id_prefix}{next(self._count):012x}"
 
     def http(
         self, method: str, address: str, path: str, body: bytes | None = None, headers: dict[str, str] | None = None
@@ -161,76 +165,76 @@ class Dev:
         """Sends a request on this thread's connection. Reconnects if the connection was closed; all requests are safe
         to retry.
         """
-        kept: dict[str, http.client.HTTPConnection] = self._connections.__dict__
+        connections: dict[str, http.client.HTTPConnection] = self._connections.__dict__
         for _ in range(3):
             if self.has_failed:
                 break
-            connection = kept.setdefault(address, http.client.HTTPConnection(address, timeout=PATIENCE))
+            connection = connections.setdefault(address, http.client.HTTPConnection(address, timeout=TIMEOUT_SECONDS))
             try:
                 connection.request(method, path, body, headers or {})
-                answer = connection.getresponse()
-                return answer.status, answer.headers, answer.read()
+                response = connection.getresponse()
+                return response.status, response.headers, response.read()
             except (http.client.HTTPException, ConnectionError):
-                kept.pop(address).close()
+                connections.pop(address).close()
         raise SystemExit(f"http://{address} does not respond")
 
-    def ask(self, method: str, address: str, path: str, body: Any, headers: dict[str, str]) -> tuple[int, Json]:
+    def request(self, method: str, address: str, path: str, body: Any, headers: dict[str, str]) -> tuple[int, Json]:
         """Sends a JSON request, and retries it with the same request id until it gets a final response.
 
         After 429 the request had no effect, and after 503 or 504 its outcome is unknown. A user whose role has
         changed gets 401 and must authenticate again.
         """
         data = None if body is None else json.dumps(body).encode()
-        until = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while True:
-            status, said, answer = self.http(method, address, path, data, headers)
-            again = status in (429, 503, 504) or status == 401 and b"PERSON_EPOCH_STALE" in answer
-            if not again or time.monotonic() > until:
-                return status, json.loads(answer) if answer else {}
-            time.sleep(float(said.get("retry-after") or 0.1))
+            status, response_headers, response = self.http(method, address, path, data, headers)
+            retryable = status in (429, 503, 504) or status == 401 and b"PERSON_EPOCH_STALE" in response
+            if not retryable or time.monotonic() > deadline:
+                return status, json.loads(response) if response else {}
+            time.sleep(float(response_headers.get("retry-after") or 0.1))
 
-    def call(self, who: str, method: str, outside: bool = False, **body: Any) -> Json:
+    def call(self, caller: str, method: str, outside: bool = False, **body: Any) -> Json:
         """Calls an API method as a user and returns the response. Adds a request id if the method changes state."""
         if not method.startswith(("Get", "List", "Find")):
             body.setdefault("requestId", self.request_id())
         path = f"/v1/call/{SERVICE_OF[method]}/{method}"
-        headers = {"authorization": f"Bearer {self.token(who)}"}
-        status, answer = self.ask("POST", self.outside if outside else self.address, path, body, headers)
+        headers = {"authorization": f"Bearer {self.token(caller)}"}
+        status, response = self.request("POST", self.outside if outside else self.address, path, body, headers)
         if status != 200:
-            raise Refused(f"{method} by {who}", status, answer)
-        return answer
+            raise Refused(f"{method} by {caller}", status, response)
+        return response
 
-    def pages(self, who: str, method: str, items: str, **body: Any) -> list[Json]:
+    def pages(self, caller: str, method: str, items: str, **body: Any) -> list[Json]:
         """Returns the items of all pages of a list method."""
-        found: list[Json] = []
+        all_items: list[Json] = []
         token = ""
         while True:
-            page = self.call(who, method, pageSize=1000, pageToken=token, **body)
-            found += page.get(items, [])
+            page = self.call(caller, method, pageSize=1000, pageToken=token, **body)
+            all_items += page.get(items, [])
             token = page.get("nextPageToken", "")
             if not token:
-                return found
+                return all_items
 
     def scim(self, method: str, path: str, body: Json | None = None) -> Json:
         """Sends a SCIM request as the company's directory."""
         headers = {"authorization": f"Bearer {self.token('directory')}", "content-type": "application/scim+json"}
-        status, answer = self.ask(method, self.address, f"/scim/v2/{path}", body, headers)
+        status, response = self.request(method, self.address, f"/scim/v2/{path}", body, headers)
         if status >= 300:
-            raise Refused(f"{method} {path}", status, answer)
-        return answer
+            raise Refused(f"{method} {path}", status, response)
+        return response
 
-    def upload(self, who: str, name: str, content: bytes) -> str:
+    def upload(self, caller: str, name: str, content: bytes) -> str:
         """Uploads a file and returns its id. The file is not attached to a message yet."""
-        own = {"authorization": f"Bearer {self.token(who)}", "tus-resumable": "1.0.0"}
-        named = f"filename {base64.b64encode(name.encode()).decode()}"
-        begin = own | {"upload-length": str(len(content)), "upload-metadata": named}
-        status, said, answer = self.http("POST", self.address, "/v1/files", b"", begin)
+        headers = {"authorization": f"Bearer {self.token(caller)}", "tus-resumable": "1.0.0"}
+        metadata = f"filename {base64.b64encode(name.encode()).decode()}"
+        create_headers = headers | {"upload-length": str(len(content)), "upload-metadata": metadata}
+        status, response_headers, response = self.http("POST", self.address, "/v1/files", b"", create_headers)
         if status != 201:
-            raise Refused(f"upload of {name}", status, json.loads(answer))
-        place = str(said["location"])
+            raise Refused(f"upload of {name}", status, json.loads(response))
+        location = str(response_headers["location"])
         if content:
-            more = own | {"upload-offset": "0", "content-type": "application/offset+octet-stream"}
-            status, _, answer = self.http("PATCH", self.address, place, content, more)
+            patch_headers = headers | {"upload-offset": "0", "content-type": "application/offset+octet-stream"}
+            status, _, response = self.http("PATCH", self.address, location, content, patch_headers)
             if status != 204:
-                raise Refused(f"upload of {name}", status, json.loads(answer))
-        return place.rsplit("/", 1)[1]
+                raise Refused(f"upload of {name}", status, json.loads(response))
+        return location.rsplit("/", 1)[1]

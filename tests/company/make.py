@@ -15,91 +15,97 @@ import random
 import sys
 import time
 
-import moments
+import example_messages
 import rules
 from attachments import attachments
 from dev import Dev, Json
-from making import Maker
-from people import COMPANY, RENAMED, draw_people
-from rooms import BUSY, COMMON, MOMENTS, NAMESAKES, SPLIT, draw_rooms
-from script import Room
+from executor import Maker
+from people import COMPANY, RENAMED, generate_people
+from plan import Room
+from rooms import BUSY, COMMON, EXAMPLES, NAMESAKES, SPLIT, generate_rooms
 from staff import Staff
 
 # The default number of messages in the busiest room.
 MESSAGES = 5000
-HOW_MANY = f"the number of messages in the busiest room, which dominates the run time (default: {MESSAGES})"
+MESSAGES_HELP = f"the number of messages in the busiest room, which dominates the run time (default: {MESSAGES})"
 # The number of concurrent calls. On two cores, more would only queue.
-AT_ONCE = 8
+CONCURRENCY = 8
 
 
-def split(maker: Maker, room: Room) -> None:
+def wait_for_barrier(maker: Maker, room: Room) -> None:
     """Waits until the new information barrier has removed the Sales members from an existing room."""
     seq = maker.heads[room.name]
-    for who in room.members:
-        if maker.staff.people[who].department == "Sales":
-            seq = maker.entry(room.owner, room.name, seq, "removed")
-            maker.members[room.name].remove(who)
+    for subject in room.members:
+        if maker.staff.people[subject].department == "Sales":
+            seq = maker.wait_for_entry(room.owner, room.name, seq, "removed")
+            maker.members[room.name].remove(subject)
     maker.note("split by a wall", room.name, seq)
 
 
-def show(maker: Maker, rooms: list[Room]) -> None:
+def add_examples(maker: Maker, rooms: list[Room]) -> None:
     """Fills these rooms, and then adds an example of each kind of message."""
     for room in rooms:
         maker.fill(room)
-    for step in (moments.texts, moments.changes, moments.mentions, moments.files, moments.rules):
+    for step in (
+        example_messages.texts,
+        example_messages.changes,
+        example_messages.mentions,
+        example_messages.files,
+        example_messages.content_rules,
+    ):
         step(maker)
 
 
-def talk(maker: Maker, rooms: dict[str, Room], pool: concurrent.futures.Executor) -> None:
+def fill_rooms(maker: Maker, rooms: dict[str, Room], pool: concurrent.futures.Executor) -> None:
     """Fills all rooms concurrently. Each room's steps are sequential, so the largest rooms start first."""
-    shown = [rooms.pop(MOMENTS), rooms.pop(NAMESAKES)]
+    example_rooms = [rooms.pop(EXAMPLES), rooms.pop(NAMESAKES)]
     order = sorted(rooms.values(), key=lambda room: -room.messages)
-    talks = [pool.submit(maker.fill, order[0]), pool.submit(show, maker, shown)]
-    talks += [pool.submit(maker.fill, room) for room in order[1:]]
-    for done in concurrent.futures.as_completed(talks):
-        done.result()
+    futures = [pool.submit(maker.fill, order[0]), pool.submit(add_examples, maker, example_rooms)]
+    futures += [pool.submit(maker.fill, room) for room in order[1:]]
+    for future in concurrent.futures.as_completed(futures):
+        future.result()
 
 
 def fill(dev: Dev, seed: int, messages: int) -> Json:
     """Generates the company in the cluster, and returns the content of company.json."""
     rng = random.Random(seed)
-    people = draw_people(rng)
-    rooms = draw_rooms(rng, people, messages)
-    pool = concurrent.futures.ThreadPoolExecutor(AT_ONCE)
+    people = generate_people(rng)
+    rooms = generate_rooms(rng, people, messages)
+    pool = concurrent.futures.ThreadPoolExecutor(CONCURRENCY)
     try:
         staff = Staff(dev, people, pool)
-        staff.arrive()
-        staff.take_roles()
+        staff.provision()
+        staff.assign_roles()
         maker = Maker(staff, attachments(rng))
         maker.open(rooms[COMMON])
         maker.fill(rooms[SPLIT])
-        rules.put_up_book(maker, COMMON)
-        staff.part_zones()
+        rules.activate_policy(maker, COMMON)
+        staff.assign_zones()
         rules.allow_contacts(maker)
         rules.open_case(maker)
-        parted = pool.submit(split, maker, rooms[SPLIT])
-        talk(maker, {name: room for name, room in rooms.items() if name != SPLIT}, pool)
-        parted.result()
-        staff.move_on()
-        moments.endings(maker)
-        moments.absences(maker)
+        barrier_applied = pool.submit(wait_for_barrier, maker, rooms[SPLIT])
+        fill_rooms(maker, {name: room for name, room in rooms.items() if name != SPLIT}, pool)
+        barrier_applied.result()
+        staff.apply_turnover()
+        example_messages.room_lifecycle(maker)
+        example_messages.absences(maker)
     except BaseException:
         dev.has_failed = True
         raise
     finally:
         pool.shutdown(cancel_futures=True)
-    return {"company": COMPANY, "seed": seed, "busiest": {"room": BUSY, "messages": messages}} | told(maker, rooms)
+    return {"company": COMPANY, "seed": seed, "busiest": {"room": BUSY, "messages": messages}} | manifest(maker, rooms)
 
 
-def told(maker: Maker, rooms: dict[str, Room]) -> Json:
+def manifest(maker: Maker, rooms: dict[str, Room]) -> Json:
     """Returns the users, groups, rooms and examples for company.json. Users are keyed by their subjects."""
     staff = maker.staff
-    names = {who: person.name for who, person in staff.people.items()} | dict([RENAMED])
+    names = {subject: person.name for subject, person in staff.people.items()} | dict([RENAMED])
     return {
         "people": {
-            who: {
-                "id": staff.ids[who],
-                "name": names[who],
+            subject: {
+                "id": staff.ids[subject],
+                "name": names[subject],
                 "user_name": person.user_name,
                 "office": person.office,
                 "zone": person.zone,
@@ -107,9 +113,9 @@ def told(maker: Maker, rooms: dict[str, Room]) -> Json:
                 "title": person.title,
                 "roles": person.roles,
             }
-            for who, person in staff.people.items()
+            for subject, person in staff.people.items()
         },
-        "bots": {who: staff.ids[who] for who in staff.ids if who not in staff.people},
+        "bots": {subject: staff.ids[subject] for subject in staff.ids if subject not in staff.people},
         "groups": staff.groups,
         "rooms": {
             name: {
@@ -128,9 +134,7 @@ def make(
     hansard: pathlib.Path, data: pathlib.Path, seed: int, messages: int, ready: pathlib.Path | None = None
 ) -> Json:
     if (data / "company.json").exists() or ready is None and (data / "dev").exists():
-        raise SystemExit(
-            f"make.py: {data} already contains a cluster: choose a new folder, or delete it"
-        )
+        raise SystemExit(f"make.py: {data} already contains a cluster: choose a new folder, or delete it")
     with Dev(hansard, data, ready) as dev:
         company = fill(dev, seed, messages)
     (data / "company.json").write_text(json.dumps(company, ensure_ascii=False, indent=1) + "\n")
@@ -142,17 +146,17 @@ def main() -> None:
     parser.add_argument("hansard", type=pathlib.Path, help="the hansard binary")
     parser.add_argument("data", type=pathlib.Path, help="the data directory to create")
     parser.add_argument("--seed", type=int, default=1, help="the random seed (default: 1)")
-    parser.add_argument("--messages", type=int, default=MESSAGES, help=HOW_MANY)
+    parser.add_argument("--messages", type=int, default=MESSAGES, help=MESSAGES_HELP)
     parser.add_argument(
         "--ready-file", type=pathlib.Path, help="the ready file of a new cluster on DATA; the cluster keeps running"
     )
-    asked = parser.parse_args()
-    began = time.monotonic()
-    company = make(asked.hansard, asked.data, asked.seed, asked.messages, asked.ready_file)
-    used = os.times()
+    options = parser.parse_args()
+    start = time.monotonic()
+    company = make(options.hansard, options.data, options.seed, options.messages, options.ready_file)
+    cpu_times = os.times()
     print(
-        f"{company['company']}: {len(company['people'])} people and {len(company['rooms'])} rooms in {asked.data}, "
-        f"made in {time.monotonic() - began:.0f} s and {sum(used[:4]):.0f} s of CPU",
+        f"{company['company']}: {len(company['people'])} people and {len(company['rooms'])} rooms in {options.data}, "
+        f"made in {time.monotonic() - start:.0f} s and {sum(cpu_times[:4]):.0f} s of CPU",
         file=sys.stderr,
     )
 

@@ -29,7 +29,7 @@ class Person:
 
 
 # The fixed users. The first five are offered on the sign-in page of `hansard dev`.
-CAST = (
+FIXED_USERS = (
     Person("alice", "Alice Whitfield", "Boston", "IT", "Head of IT", roles=("operator",)),
     Person("bob", "Bob Hartnell", "Denver", "Support", "Head of support"),
     Person("carol", "Carol Mendonça", "Bangalore", "Engineering", "Principal engineer"),
@@ -53,7 +53,7 @@ CAST = (
     Person("suhas.kadamba", "Suhas Kadamba", "Bangalore", "Operations", "Production planner", roles=("left",)),
     Person("tobias.wren", "Tobias Wren", "Boston", "Product", "Technical writer", roles=("left",)),
 )
-DEMO = tuple(person.subject for person in CAST[:5])
+DEMO = tuple(person.subject for person in FIXED_USERS[:5])
 # The subject and new name of a user who is renamed after sending messages.
 RENAMED = ("maria.keller", "Maria Brandt")
 
@@ -65,12 +65,12 @@ def subject_of(name: str) -> str:
     return ".".join(letters.replace("'", "").split())
 
 
-def draw_people(rng: random.Random) -> dict[str, Person]:
+def generate_people(rng: random.Random) -> dict[str, Person]:
     """Returns all users by subject. Generated users have unique names."""
-    people = {person.subject: person for person in CAST}
+    people = {person.subject: person for person in FIXED_USERS}
     for town, office in OFFICES.items():
         names = [f"{given} {family}" for given in office.given.split() for family in office.family.split()]
-        missing = office.people - sum(person.office == town for person in CAST)
+        missing = office.people - sum(person.office == town for person in FIXED_USERS)
         departments = rng.choices(list(DEPARTMENTS), [share for share, _ in DEPARTMENTS.values()], k=missing)
         for name, department in zip(rng.sample(names, missing), departments, strict=True):
             title = rng.choice(DEPARTMENTS[department][1].split("|"))

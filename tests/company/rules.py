@@ -3,7 +3,7 @@
 import datetime
 
 from dev import Json
-from making import Maker
+from executor import Maker
 from people import DOMAIN
 
 CASE = "2026-14"
@@ -11,7 +11,7 @@ CASE = "2026-14"
 CARD = "4111 1111 1111 1111"
 PROJECT = "project osprey"
 
-BOOK = """common_rooms = ["{common}"]
+POLICY = """common_rooms = ["{common}"]
 
 [approval]
 by = ["compliance"]
@@ -60,21 +60,21 @@ note = "This is not announced yet. May everybody here know of it?"
 """
 
 
-def at(days: int) -> str:
+def in_days(days: int) -> str:
     return (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days)).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
-def put_up_book(maker: Maker, common: str) -> None:
-    text = BOOK.format(common=maker.ids[common], domain=DOMAIN, project=PROJECT)
-    asked = maker.dev.call("alice", "ProposePolicy", text=text)
-    maker.dev.call("omar.farouk", "ConfirmAct", id=asked["act"]["id"])
+def activate_policy(maker: Maker, common: str) -> None:
+    text = POLICY.format(common=maker.ids[common], domain=DOMAIN, project=PROJECT)
+    response = maker.dev.call("alice", "ProposePolicy", text=text)
+    maker.dev.call("omar.farouk", "ConfirmAct", id=response["act"]["id"])
 
 
 def allow_contacts(maker: Maker) -> None:
     """Approves two contacts, and leaves one contact request pending."""
     ids = maker.staff.ids
     for person, other in (("alice", "sigrid.halvorsdatter"), ("dave", "chidi.umeh")):
-        maker.dev.call("ruth.abelard", "AllowContact", person=ids[person], other=ids[other], until=at(90))
+        maker.dev.call("ruth.abelard", "AllowContact", person=ids[person], other=ids[other], until=in_days(90))
     maker.dev.call(
         "dilys.prothero", "AskContact", outside=True, name=f"carol@{DOMAIN}", reason="The trial at the waterworks"
     )
@@ -84,6 +84,8 @@ def open_case(maker: Maker) -> None:
     """Gives Erin an audit scope over several users. The two approvers are not covered by the scope."""
     dev, ids = maker.dev, maker.staff.ids
     dev.call("ruth.abelard", "SaveCase", number=CASE, title="Complaint about an offer")
-    extent: Json = {"people": [ids[who] for who in ("alice", "bob", "carol", "dave", "ann.smith", "ann.smith2")]}
-    asked = dev.call("ruth.abelard", "AskScope", case=CASE, auditor=ids["erin"], extent=extent, ends=at(365))
-    dev.call("omar.farouk", "ConfirmAct", id=asked["act"]["id"])
+    extent: Json = {
+        "people": [ids[subject] for subject in ("alice", "bob", "carol", "dave", "ann.smith", "ann.smith2")]
+    }
+    response = dev.call("ruth.abelard", "AskScope", case=CASE, auditor=ids["erin"], extent=extent, ends=in_days(365))
+    dev.call("omar.farouk", "ConfirmAct", id=response["act"]["id"])

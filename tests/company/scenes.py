@@ -1,7 +1,7 @@
 """Conversation templates for an instrument maker's staff. A scene has several turns, each with alternative wordings.
 
 The first turn opens a topic, and the others reply in order. A turn that starts with `>` is sent by the user who
-opened the topic. talk.py fills in the `{…}` placeholders.
+opened the topic. conversations.py fills in the `{…}` placeholders.
 """
 
 SCENES: dict[str, tuple[tuple[str, ...], ...]] = {

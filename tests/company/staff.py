@@ -9,7 +9,7 @@ from people import RENAMED, Person, groups_of
 ENTERPRISE = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 
 
-def account(person: Person) -> Json:
+def scim_user(person: Person) -> Json:
     """Returns the SCIM resource for a user."""
     given, _, family = person.name.rpartition(" ")
     user: Json = {
@@ -40,22 +40,24 @@ class Staff:
         self.ids: dict[str, str] = {}
         self.groups: dict[str, str] = {}
 
-    def arrive(self) -> None:
+    def provision(self) -> None:
         for bot, scope in (("directory", "provision"), ("builds", "chat")):
             self.ids[bot] = self.dev.call(
                 "alice", "CreateBot", name={"directory": "Company directory", "builds": "Builds"}[bot]
             )["person"]["id"]
             token = self.dev.command(
-                "token", "create", bot, "--for", self.ids[bot], "--scope", scope, "--ttl", "399d", who="alice"
+                "token", "create", bot, "--for", self.ids[bot], "--scope", scope, "--ttl", "399d", caller="alice"
             )
-            self.dev.keep(bot, token)
-        made = self.pool.map(lambda person: self.dev.scim("POST", "Users", account(person))["id"], self.people.values())
-        self.ids |= dict(zip(self.people, made, strict=True))
+            self.dev.set_token(bot, token)
+        user_ids = self.pool.map(
+            lambda person: self.dev.scim("POST", "Users", scim_user(person))["id"], self.people.values()
+        )
+        self.ids |= dict(zip(self.people, user_ids, strict=True))
 
         groups = groups_of(self.people)
 
         def group(name: str) -> str:
-            members = [{"value": self.ids[who]} for who in dict.fromkeys(groups[name])]
+            members = [{"value": self.ids[subject]} for subject in dict.fromkeys(groups[name])]
             return str(
                 self.dev.scim(
                     "POST", "Groups", {"displayName": name, "externalId": f"group-{name}", "members": members}
@@ -64,7 +66,7 @@ class Staff:
 
         self.groups = dict(zip(groups, self.pool.map(group, groups), strict=True))
 
-    def take_roles(self) -> None:
+    def assign_roles(self) -> None:
         """Appoints the operators and the records officer. Alice and Omar are operators by their tokens until each has
         been appointed with the other's approval.
         """
@@ -72,16 +74,18 @@ class Staff:
         issued = self.dev.command(
             "token", "issue", "--subject", "omar.farouk", "--role", "operator", "--data", self.dev.data
         )
-        self.dev.keep("omar.farouk", issued)
-        self.by_two("alice", "omar.farouk", setOperator={"person": omar, "operator": True})
-        self.by_two("omar.farouk", "alice", setOperator={"person": alice, "operator": True})
-        self.by_two("alice", "omar.farouk", setOfficer={"person": self.ids["ruth.abelard"], "officer": True})
+        self.dev.set_token("omar.farouk", issued)
+        self.request_and_approve("alice", "omar.farouk", setOperator={"person": omar, "operator": True})
+        self.request_and_approve("omar.farouk", "alice", setOperator={"person": alice, "operator": True})
+        self.request_and_approve(
+            "alice", "omar.farouk", setOfficer={"person": self.ids["ruth.abelard"], "officer": True}
+        )
 
-    def by_two(self, one: str, other: str, **what: Json) -> None:
-        asked = self.dev.call(one, "AskAct", what=what)
-        self.dev.call(other, "ConfirmAct", id=asked["act"]["id"])
+    def request_and_approve(self, requester: str, approver: str, **change: Json) -> None:
+        response = self.dev.call(requester, "AskAct", what=change)
+        self.dev.call(approver, "ConfirmAct", id=response["act"]["id"])
 
-    def part_zones(self) -> None:
+    def assign_zones(self) -> None:
         """Assigns the users' zones. Zones exist only once a policy is active."""
 
         def zone(person: Person) -> None:
@@ -92,19 +96,19 @@ class Staff:
 
         list(self.pool.map(zone, self.people.values()))
 
-    def change(self, who: str, **values: object) -> None:
+    def update(self, subject: str, **values: object) -> None:
         operations = [{"op": "replace", "path": path, "value": value} for path, value in values.items()]
-        self.dev.scim("PATCH", f"Users/{self.ids[who]}", {"Operations": operations})
+        self.dev.scim("PATCH", f"Users/{self.ids[subject]}", {"Operations": operations})
 
-    def move_on(self) -> None:
+    def apply_turnover(self) -> None:
         """Deactivates some users, reactivates two of them, and renames one user."""
         for person in self.people.values():
             if {"left", "came back"} & set(person.roles):
-                self.change(person.subject, active=False)
+                self.update(person.subject, active=False)
         returning = [person.subject for person in self.people.values() if "came back" in person.roles]
-        for who in returning:
-            self.change(who, active=True)
-        for who in returning:
-            self.dev.come_back(who)
-        who, name = RENAMED
-        self.change(who, displayName=name, **{"name.familyName": name.split()[-1]})
+        for subject in returning:
+            self.update(subject, active=True)
+        for subject in returning:
+            self.dev.wait_until_readmitted(subject)
+        subject, name = RENAMED
+        self.update(subject, displayName=name, **{"name.familyName": name.split()[-1]})

@@ -24,12 +24,12 @@ def read(path):
     return [json.loads(line) if line.startswith("{") else line for line in path.read_text().splitlines()]
 
 
-def kept(then, now, passed_over=frozenset()):
+def is_preserved(then, now, ignored=frozenset()):
     """Returns whether `now` still contains everything in `then`."""
     if not isinstance(then, dict):
         return then == now
     return isinstance(now, dict) and all(
-        key in passed_over or (kept(value, now[key]) if key in now else value in EMPTY) for key, value in then.items()
+        key in ignored or (is_preserved(value, now[key]) if key in now else value in EMPTY) for key, value in then.items()
     )
 
 
@@ -37,28 +37,28 @@ def differences(release, then, now):
     for name, lines in then.items():
         if len(lines) != len(now[name]):
             yield f"{name}: {len(lines)} lines, now {len(now[name])}"
-        passed_over = CORRECTED.get((release, pathlib.Path(name).suffix), frozenset())
+        ignored = CORRECTED.get((release, pathlib.Path(name).suffix), frozenset())
         for number, (old, new) in enumerate(zip(lines, now[name]), 1):
-            if not kept(old, new, passed_over):
+            if not is_preserved(old, new, ignored):
                 yield f"{name}:{number}\n  was {str(old)[:300]}\n  is  {str(new)[:300]}"
 
 
-def check(release, hansard, commands):
+def check(release, hansard, cli):
     """Starts the cluster twice, so that the second start reads what the first one rewrote."""
-    seen = release / "seen"
-    then = {path.name: read(path) for path in sorted(seen.glob("*.*"))}
-    request = json.loads((seen / "request").read_text())
+    recorded = release / "seen"
+    then = {path.name: read(path) for path in sorted(recorded.glob("*.*"))}
+    request = json.loads((recorded / "request").read_text())
     with tempfile.TemporaryDirectory(prefix="hansard-compat") as folder:
         unpack(release / "data.tar.xz", folder)
         for start in ("first", "second"):
-            with Cluster(hansard, folder, commands) as cluster:
-                now = cluster.seen((seen / "rooms").read_text().split())
-                wrong = list(differences(release.name, then, now))
-                again = cluster.run("alice", "send", "--request-id", request["id"], request["room"], request["text"])
-                if [str(answer["seq"]) for answer in again if isinstance(answer, dict)] != [request["seq"]]:
-                    wrong.append(f"the repeated request returned {again}, expected seq {request['seq']}")
-            if wrong:
-                raise SystemExit(f"{release.name}, {start} start: {len(wrong)} differences\n" + "\n".join(wrong))
+            with Cluster(hansard, folder, cli) as cluster:
+                now = cluster.observe((recorded / "rooms").read_text().split())
+                problems = list(differences(release.name, then, now))
+                repeated = cluster.run("alice", "send", "--request-id", request["id"], request["room"], request["text"])
+                if [str(response["seq"]) for response in repeated if isinstance(response, dict)] != [request["seq"]]:
+                    problems.append(f"the repeated request returned {repeated}, expected seq {request['seq']}")
+            if problems:
+                raise SystemExit(f"{release.name}, {start} start: {len(problems)} differences\n" + "\n".join(problems))
     print(f"compatibility: data of {release.name} opens, and users see the recorded output")
 
 

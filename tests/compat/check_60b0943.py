@@ -12,14 +12,14 @@ import sys
 import tempfile
 
 from compare import Release, past
-from look import CASE, Cluster, Refused, asking, eventually, seen, seen_by
+from observer import CASE, Cluster, Refused, eventually, observe, observe_rooms, query_runner
 
 RELEASE = pathlib.Path(__file__).resolve().parent / "60b0943"
 release = Release(RELEASE)
 read, unpack, compare = release.read, release.unpack, release.compare
 
 
-def opened(hansard, folder, name):
+def check_data(hansard, folder, name):
     """Starts the cluster twice. The second start reads what the first one rewrote, and shows that the repeated requests
     had no effect.
     """
@@ -29,32 +29,32 @@ def opened(hansard, folder, name):
     (known,), then = read(f"{name}.json"), read(f"{name}.jsonl")
     cluster = Cluster(hansard, folder)
     cluster.ids = known.get("ids", {})
-    look = lambda: seen(cluster, known) if cluster.ids else (answer for who in ("alice", "bob") for answer in seen_by(who, known["rooms"], asking(cluster, {})))
+    observe_all = lambda: observe(cluster, known) if cluster.ids else (response for caller in ("alice", "bob") for response in observe_rooms(caller, known["rooms"], query_runner(cluster, {})))
     for start in ("first", "second"):
         with cluster:
-            compare(f"{name}, {start} start", then, look())
+            compare(f"{name}, {start} start", then, observe_all())
             if name == "data" and start == "first":
-                repeat(cluster)
+                repeat_requests(cluster)
                 if not past(known["until"]):
                     cluster.call(known["bot"], "GetAccount")
             if name == "data" and start == "second":
-                go_on(cluster, folder)
+                resume_workers(cluster, folder)
 
 
-def repeat(cluster):
+def repeat_requests(cluster):
     """Checks that each repeated request gets its original response."""
 
-    def answers():
-        for number, asked in enumerate(read("requests.jsonl")):
+    def responses():
+        for number, request in enumerate(read("requests.jsonl")):
             try:
-                yield f"{number} {asked['method']}", cluster.call(asked["who"], asked["method"], **asked["body"])
+                yield f"{number} {request['method']}", cluster.call(request["who"], request["method"], **request["body"])
             except Refused as refused:
-                yield f"{number} {asked['method']}", {"refused": refused.reason}
+                yield f"{number} {request['method']}", {"refused": refused.reason}
 
-    compare("repeated requests", [(f"{number} {asked['method']}", asked["answer"]) for number, asked in enumerate(read("requests.jsonl"))], answers())
+    compare("repeated requests", [(f"{number} {request['method']}", request["answer"]) for number, request in enumerate(read("requests.jsonl"))], responses())
 
 
-def go_on(cluster, folder):
+def resume_workers(cluster, folder):
     """Checks that exports, witnesses, watchers and backups resume from the state that the old release wrote."""
     unpack("evidence", folder)
     unpack("backup", folder)
@@ -68,7 +68,7 @@ def go_on(cluster, folder):
     cluster.run("backup", "verify", "--store", backup, "--scratch", folder)
 
 
-def commands(hansard, program, folder):
+def check_old_cli(hansard, program, folder):
     """Checks that the release's own CLI works with today's servers, which run on its data."""
     unpack("data", folder)
     unpack("files", folder)
@@ -76,14 +76,14 @@ def commands(hansard, program, folder):
     cluster = Cluster(hansard, folder)
     cluster.ids = read("data.json")[0]["ids"]
     with cluster:
-        use(cluster, program, folder)
+        run_old_cli(cluster, program, folder)
 
 
-def use(cluster, program, folder):
+def run_old_cli(cluster, program, folder):
     """Runs everyday commands and audit commands with the old CLI."""
-    older = Cluster(cluster.hansard, folder, commands=program)
+    older = Cluster(cluster.hansard, folder, cli=program)
     older.ready = cluster.ready
-    lines = lambda *arguments, who="bob": older.lines(who, *arguments)
+    lines = lambda *arguments, caller="bob": older.lines(caller, *arguments)
     room = lines("room", "create", "by an older program")[0]["id"]
     lines("room", "invite", room, "alice")
     lines("room", "topic", room, "everyday commands")
@@ -91,49 +91,49 @@ def use(cluster, program, folder):
     lines("send", room, "with a file", "--file", str(RELEASE / "seen/data.json"))
     lines("edit", room, seq, "hello, all")
     lines("react", room, seq, "👍")
-    lines("reply", room, seq, "hello yourself", who="alice")
+    lines("reply", room, seq, "hello yourself", caller="alice")
     lines("pin", room, seq)
-    lines("read", room, seq, who="alice")
+    lines("read", room, seq, caller="alice")
     kinds = [event["kind"] for event in lines("history", room, "--after", "0") if "kind" in event]
     expected = ["room_created", "invited", "topic", "message", "message", "edit", "reaction", "message", "pinned"]
     if [kind for kind in kinds if kind != "file_judged"] != expected:
         raise SystemExit(f"60b0943: its CLI sees {kinds} on today's servers")
     for arguments in (("thread", room, seq), ("pins", room), ("mentions",), ("unread",), ("room", "list"), ("room", "members", room), ("people", "find", "jones")):
-        if not lines(*arguments, who="alice"):
+        if not lines(*arguments, caller="alice"):
             raise SystemExit(f"60b0943: its CLI shows nothing for {arguments}")
     eventually("the old CLI finds the message", lambda: lines("search", "yourself"))
-    got = folder / "got"
-    older.run("file", "get", room, str(int(seq) + 1), "--to", got, who="alice")
-    assert got.read_bytes() == (RELEASE / "seen/data.json").read_bytes()
-    older.run("cluster", "status", who="alice")
+    downloaded = folder / "got"
+    older.run("file", "get", room, str(int(seq) + 1), "--to", downloaded, caller="alice")
+    assert downloaded.read_bytes() == (RELEASE / "seen/data.json").read_bytes()
+    older.run("cluster", "status", caller="alice")
     older.run("worker", "export", "--folder", folder / "exported", "--config", cluster.data / "dev/worker.toml")
-    look = ("--case", CASE, "--reason", "production")
-    older.run("audit", "export", "--collection", "The offer", "--folder", folder / "offer", *look, who="rita")
+    access = ("--case", CASE, "--reason", "production")
+    older.run("audit", "export", "--collection", "The offer", "--folder", folder / "offer", *access, caller="rita")
     for name in ("exported", "offer"):
         older.run("audit", "verify", folder / name)
 
 
-def restored(hansard, folder):
+def check_restore(hansard, folder):
     """Checks that the restored backup has the same histories. Each room also gets a final entry for the restore."""
     unpack("backup", folder)
     (known,), then = read("data.json"), read("data.jsonl")
     cluster = Cluster(hansard, folder)
     cluster.ids = known["ids"]
     cluster.run("backup", "verify", "--store", folder / "backup", "--scratch", folder)
-    by = ["--by", "Ann Smith", "--by", "Bob Jones", "--name", "node1", "--site", "boston"]
-    cluster.run("backup", "restore", "--store", folder / "backup", "--data", cluster.data / "node1", *by)
-    histories = [(name, answer) for name, answer in then if "ListHistory" in name and "events" in answer and not name.startswith(("dana", "ivan"))]
+    arguments = ["--by", "Ann Smith", "--by", "Bob Jones", "--name", "node1", "--site", "boston"]
+    cluster.run("backup", "restore", "--store", folder / "backup", "--data", cluster.data / "node1", *arguments)
+    histories = [(name, response) for name, response in then if "ListHistory" in name and "events" in response and not name.startswith(("dana", "ivan"))]
     with cluster:
         now = {}
-        for name, answer in histories:
-            who, method, called = name.split()
-            now[name] = asking(cluster, {})(who, method, called, room=known["rooms"][called], pageSize=1000)[1]
-    events = lambda answer, count: {"events": answer.get("events", [])[:count]}
-    was = [(name, events(answer, None)) for name, answer in histories]
-    compare("restored from a backup", was, {name: events(now[name], len(answer["events"])) for name, answer in was})
+        for name, response in histories:
+            caller, method, room_name = name.split()
+            now[name] = query_runner(cluster, {})(caller, method, room_name, room=known["rooms"][room_name], pageSize=1000)[1]
+    events = lambda response, count: {"events": response.get("events", [])[:count]}
+    expected = [(name, events(response, None)) for name, response in histories]
+    compare("restored from a backup", expected, {name: events(now[name], len(response["events"])) for name, response in expected})
 
 
-def proved(hansard, folder):
+def check_evidence(hansard, folder):
     """Verifies the release's exports, its witness's checkpoints, and the data directories of its stopped nodes."""
     unpack("evidence", folder)
     unpack("data", folder)
@@ -148,20 +148,20 @@ def main():
     if len(sys.argv) not in (2, 3):
         raise SystemExit(__doc__)
     hansard, *program = sys.argv[1:]
-    with tempfile.TemporaryDirectory(prefix="hansard-compat") as place:
-        place = pathlib.Path(place)
+    with tempfile.TemporaryDirectory(prefix="hansard-compat") as scratch:
+        scratch = pathlib.Path(scratch)
         try:
             if program:
-                commands(hansard, program[0], place / "commands")
+                check_old_cli(hansard, program[0], scratch / "commands")
             else:
-                proved(hansard, place / "proved")
+                check_evidence(hansard, scratch / "proved")
                 for name in ("data", "sealed", "raised"):
-                    opened(hansard, place / name, name)
-                restored(hansard, place / "restored")
+                    check_data(hansard, scratch / name, name)
+                check_restore(hansard, scratch / "restored")
         except Refused as refused:
             raise SystemExit(f"60b0943: {refused}") from refused
-    said = "its CLI works" if program else "its data, backup and exports verify, and responses are unchanged"
-    print(f"60b0943: {said}")
+    summary = "its CLI works" if program else "its data, backup and exports verify, and responses are unchanged"
+    print(f"60b0943: {summary}")
 
 
 main()

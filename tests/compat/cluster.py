@@ -9,7 +9,7 @@ import tarfile
 import time
 
 # Seconds to wait for a cluster to start or stop. It is generous, so that slow machines pass.
-PATIENCE = 180
+TIMEOUT_SECONDS = 180
 # The users whose output is recorded for each release.
 PEOPLE = ("alice", "bob")
 
@@ -17,9 +17,9 @@ PEOPLE = ("alice", "bob")
 class Cluster:
     """A context manager that runs a cluster. `cli` is the binary that users run; the default is the servers' binary."""
 
-    def __init__(self, hansard, folder, commands=None):
+    def __init__(self, hansard, folder, cli=None):
         self.hansard = pathlib.Path(hansard).resolve()
-        self.commands = pathlib.Path(commands or hansard).resolve()
+        self.cli = pathlib.Path(cli or hansard).resolve()
         self.folder = pathlib.Path(folder)
         self.data = self.folder / "data"
 
@@ -29,9 +29,9 @@ class Cluster:
         with open(self.folder / "dev.log", "a") as log:
             command = [self.hansard, "dev", "--data", self.data, "--ready-file", ready]
             self.process = subprocess.Popen(command, stdout=log, stderr=log)
-        until = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while not ready.exists():
-            if self.process.poll() is not None or time.monotonic() > until:
+            if self.process.poll() is not None or time.monotonic() > deadline:
                 self.process.kill()
                 raise SystemExit(f"the cluster did not start; its log:\n{(self.folder / 'dev.log').read_text()[-2000:]}")
             time.sleep(0.05)
@@ -40,27 +40,27 @@ class Cluster:
 
     def __exit__(self, *_):
         self.process.send_signal(signal.SIGINT)
-        self.process.wait(PATIENCE)
+        self.process.wait(TIMEOUT_SECONDS)
 
-    def run(self, who, *arguments):
+    def run(self, caller, *arguments):
         """Runs a command as a user, and returns its JSON lines."""
-        names = {"HANSARD_TOKEN": self.ready["tokens"][who], "HANSARD_ROUTER": self.ready["routers"][0]["grpc"]}
-        command = [self.commands, *arguments, "--output", "json"]
-        done = subprocess.run(command, env=os.environ | names, capture_output=True, text=True, check=False)
-        if done.returncode:
-            return [f"exit {done.returncode}"]
-        return [json.loads(line) for line in done.stdout.splitlines() if line]
+        credentials = {"HANSARD_TOKEN": self.ready["tokens"][caller], "HANSARD_ROUTER": self.ready["routers"][0]["grpc"]}
+        command = [self.cli, *arguments, "--output", "json"]
+        result = subprocess.run(command, env=os.environ | credentials, capture_output=True, text=True, check=False)
+        if result.returncode:
+            return [f"exit {result.returncode}"]
+        return [json.loads(line) for line in result.stdout.splitlines() if line]
 
-    def seen(self, rooms):
+    def observe(self, rooms):
         """Returns each user's output, by the name of the file that stores it. It includes rooms that the user cannot
         read.
         """
-        seen = {}
-        for who in PEOPLE:
-            seen[f"{who}.history"] = [line for room in rooms for line in self.run(who, "history", room, "--after", "0")]
-            seen[f"{who}.rooms"] = self.run(who, "room", "list")
-            seen[f"{who}.unread"] = self.run(who, "unread")
-        return seen
+        outputs = {}
+        for caller in PEOPLE:
+            outputs[f"{caller}.history"] = [line for room in rooms for line in self.run(caller, "history", room, "--after", "0")]
+            outputs[f"{caller}.rooms"] = self.run(caller, "room", "list")
+            outputs[f"{caller}.unread"] = self.run(caller, "unread")
+        return outputs
 
 
 def unpack(archive, folder):

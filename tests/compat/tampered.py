@@ -85,17 +85,17 @@ class Export:
         return str(path.relative_to(self.folder))
 
     def expect(self, code, *flags, **fields):
-        done = self.verify(*flags, **fields)
-        assert done.returncode == code, f"expected exit code {code} with {fields}: {done}"
-        return done
+        result = self.verify(*flags, **fields)
+        assert result.returncode == code, f"expected exit code {code} with {fields}: {result}"
+        return result
 
     def rejects(self, path, content, **fields):
         """Writes the file, or deletes it if `content` is None. Restores it after the check."""
         before = path.read_bytes() if path.exists() else None
         put = lambda data: path.unlink() if data is None else path.write_bytes(data)
         put(content)
-        done = self.verify(**fields)
-        assert done.returncode == 3 and self.name(path) in done.stderr, f"{path} is not reported with {fields}: {done}"
+        result = self.verify(**fields)
+        assert result.returncode == 3 and self.name(path) in result.stderr, f"{path} is not reported with {fields}: {result}"
         put(before)
 
 

@@ -20,7 +20,7 @@ from typing import Any
 import protos
 
 sys.path.append(str(protos.ROOT / "tests/company"))
-from dev import PATIENCE, Dev, Json, Refused
+from dev import TIMEOUT_SECONDS, Dev, Json, Refused
 
 GUEST = "guest"
 MEETING_HOST = "meet.example.com"
@@ -44,14 +44,14 @@ class Scanner(socketserver.StreamRequestHandler):
         self.wfile.write(b"stream: Test FOUND\0" if is_infected else b"stream: OK\0")
 
 
-def wait(what: str, done: Callable[[], Any], seconds: float = PATIENCE, pause: float = 0.05) -> None:
+def wait(description: str, condition: Callable[[], Any], seconds: float = TIMEOUT_SECONDS, pause: float = 0.05) -> None:
     """Polls until `condition` is true. A timeout stops the run, because each later cell of the matrix would wait as
     long.
     """
     deadline = time.monotonic() + seconds
-    while not done():
+    while not condition():
         if time.monotonic() > deadline:
-            raise TimeoutError(f"waited {seconds} s for {what}")
+            raise TimeoutError(f"waited {seconds} s for {description}")
         time.sleep(pause)
 
 
@@ -79,53 +79,56 @@ class Cluster(Dev):
         self._methods = {method: (service, request) for (service, method), request in self._schema.requests.items()}
         self._ids: dict[str, str] = {}
 
-    def _access(self, who: str) -> tuple[str, dict[str, str]]:
-        return self.outside if who == GUEST else self.address, {"authorization": f"Bearer {self.token(who)}"}
+    def _access(self, caller: str) -> tuple[str, dict[str, str]]:
+        return self.outside if caller == GUEST else self.address, {"authorization": f"Bearer {self.token(caller)}"}
 
-    def call(self, who: str, method: str, **body: Any) -> Json:
+    def call(self, caller: str, method: str, **body: Any) -> Json:
         """Calls any method of the .proto files."""
-        (service, request), (address, headers) = self._methods[method], self._access(who)
+        (service, request), (address, headers) = self._methods[method], self._access(caller)
         if "request_id" in self._schema.messages[request]:
             body.setdefault("requestId", self.request_id())
-        status, answer = self.ask("POST", address, f"/v1/call/{service}/{method}", body, headers)
+        status, response = self.request("POST", address, f"/v1/call/{service}/{method}", body, headers)
         if status != 200:
-            raise Refused(f"{method} by {who}", status, answer)
-        return answer
+            raise Refused(f"{method} by {caller}", status, response)
+        return response
 
-    def attempt(self, who: str, method: str, **body: Any) -> Json:
+    def attempt(self, caller: str, method: str, **body: Any) -> Json:
         """Like `call`, but returns the error if the user has no access."""
         try:
-            return self.call(who, method, **body)
+            return self.call(caller, method, **body)
         except Refused as refused:
             if refused.reason not in ("ROOM_UNKNOWN", "NOT_MEMBER", "KEPT_APART", "CONTACT_NEEDED"):
                 raise
             return {"error": str(refused)}
 
-    def id(self, who: str) -> str:
-        if who not in self._ids:
-            self._ids[who] = self.call(who, "GetPeople")["people"][0]["id"]
-        return self._ids[who]
+    def id(self, caller: str) -> str:
+        if caller not in self._ids:
+            self._ids[caller] = self.call(caller, "GetPeople")["people"][0]["id"]
+        return self._ids[caller]
 
-    def download(self, who: str, room: str, seq: str) -> bytes:
-        address, headers = self._access(who)
+    def download(self, caller: str, room: str, seq: str) -> bytes:
+        address, headers = self._access(caller)
         return self.http("GET", address, f"/v1/files/{room}/{seq}/1", None, headers)[2]
 
-    def send_frame(self, who: str, **send: Any) -> None:
+    def send_frame(self, caller: str, **send: Any) -> None:
         """Sends a message in a WebSocket session."""
         host, port = self.address.rsplit(":", 1)
-        with socket.create_connection((host, int(port)), PATIENCE) as connection, connection.makefile("rb") as stream:
+        with (
+            socket.create_connection((host, int(port)), TIMEOUT_SECONDS) as connection,
+            connection.makefile("rb") as stream,
+        ):
 
             def exchange(frame: Json, expected: str) -> None:
                 # The frame is padded so that its length takes two bytes, and its mask is zero.
                 data = json.dumps(frame).encode().ljust(126)
                 connection.sendall(struct.pack(">BBHI", 0x81, 0xFE, len(data), 0) + data)
-                answer: Json = {}
-                while expected not in answer:
+                response: Json = {}
+                while expected not in response:
                     opcode, size = stream.read(2)
                     data = stream.read(int.from_bytes(stream.read(2)) if size == 126 else size)
-                    answer = json.loads(data) if opcode == 0x81 else {}
-                    if "refusal" in answer:
-                        raise Refused(f"frame by {who}", 0, answer["refusal"]["status"])
+                    response = json.loads(data) if opcode == 0x81 else {}
+                    if "refusal" in response:
+                        raise Refused(f"frame by {caller}", 0, response["refusal"]["status"])
 
             connection.sendall(
                 f"GET /v1/connect HTTP/1.1\r\nhost: {self.address}\r\nconnection: upgrade\r\nupgrade: websocket\r\n"
@@ -134,7 +137,7 @@ class Cluster(Dev):
             )
             while stream.readline().strip():
                 pass
-            exchange({"hello": {"token": self.token(who)}}, "welcome")
+            exchange({"hello": {"token": self.token(caller)}}, "welcome")
             exchange({"send": send | {"requestId": self.request_id()}}, "ack")
 
     def settle(self) -> None:

@@ -67,7 +67,7 @@ class Sample:
     def in_room(self, method: str, **body: Any) -> str:
         return self.call(method, room=self.open_room(), **body)["commit"]["seq"]
 
-    def is_visible_to(self, who: str) -> bool:
+    def is_visible_to(self, reader: str) -> bool:
         """Tries the reads that could return the value to a user."""
         people = [self.cluster.id(self.author), *filter(None, [self.bot])]
         if self.room:
@@ -81,12 +81,12 @@ class Sample:
                 "GetPictures": {"people": people, "emoji": [self.emoji] if self.emoji else []},
                 "ListEmoji": {"pageSize": 1000},
                 "ListCustomGroups": {"pageSize": 1000},
-                "ListContacts": {"all": who in (COLLEAGUE, TRADER)},
+                "ListContacts": {"all": reader in (COLLEAGUE, TRADER)},
             }
-        if self.file_seq and self.has_trace_in(self.cluster.download(who, self.room, self.file_seq)):
+        if self.file_seq and self.has_trace_in(self.cluster.download(reader, self.room, self.file_seq)):
             return True
-        answers = (self.cluster.attempt(who, method, **body) for method, body in reads.items())
-        return any(self.has_trace_in(str(answer).encode()) for answer in answers)
+        responses = (self.cluster.attempt(reader, method, **body) for method, body in reads.items())
+        return any(self.has_trace_in(str(response).encode()) for response in responses)
 
 
 Step = Callable[[Sample, str], Any]
@@ -210,7 +210,9 @@ def create_bot(sample: Sample, text: str) -> None:
 
 def rename_bot(sample: Sample, text: str) -> None:
     options = f"--for={sample.bot}", "--scope=chat", "--ttl=1d"
-    sample.cluster.keep(sample.bot, sample.cluster.command("token", "create", "bot", *options, who=sample.author))
+    sample.cluster.set_token(
+        sample.bot, sample.cluster.command("token", "create", "bot", *options, caller=sample.author)
+    )
     sample.cluster.call(sample.bot, "SetProfile", name=text)
 
 

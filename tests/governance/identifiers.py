@@ -21,10 +21,10 @@ class AccountNames:
         token = base64.urlsafe_b64encode(secret).decode().rstrip("=")
         host = cluster.address.replace("127.0.0.1", "localhost")
         headers = {"authorization": f"Bearer hansard_{token}", "host": host, "origin": f"http://{host}"}
-        status, answer = cluster.ask(
+        status, response = cluster.request(
             "POST", cluster.address, "/v1/invitation", {"name": name, "user_name": user_name}, headers
         )
-        assert status == 204, answer
+        assert status == 204, response
         self.invited = cluster.call(operator, "FindPeople", query=name)["people"][0]["id"]
         self.chosen = name, user_name
         self.authors = {subject: cluster.id(COLLEAGUE), self.assigned: cluster.id(operator)}
@@ -34,10 +34,19 @@ class AccountNames:
         cluster.call(operator, "CloseRoom", room=self.group, reason="test")
 
     def check_barrier(self) -> None:
-        near, far = (str(self.cluster.call(who, "GetPeople", ids=[self.invited])) for who in (COLLEAGUE, TRADER))
-        assert all(name in near and name not in far for name in self.chosen) and self.assigned in far, (near, far)
-        near, far = (self.cluster.call(who, "GetRoom", room=self.group)["room"]["name"] for who in (COLLEAGUE, TRADER))
-        assert self.chosen[0] in near and self.chosen[0] not in far and self.assigned in far, (near, far)
+        colleague_view, trader_view = (
+            str(self.cluster.call(caller, "GetPeople", ids=[self.invited])) for caller in (COLLEAGUE, TRADER)
+        )
+        assert (
+            all(name in colleague_view and name not in trader_view for name in self.chosen)
+            and self.assigned in trader_view
+        ), (colleague_view, trader_view)
+        colleague_view, trader_view = (
+            self.cluster.call(caller, "GetRoom", room=self.group)["room"]["name"] for caller in (COLLEAGUE, TRADER)
+        )
+        assert (
+            self.chosen[0] in colleague_view and self.chosen[0] not in trader_view and self.assigned in trader_view
+        ), (colleague_view, trader_view)
 
 
 def check_mentions(cluster: Cluster) -> None:

@@ -15,8 +15,8 @@ class IndirectContent:
     def __init__(self, cluster: Cluster) -> None:
         self.cluster, self.text = cluster, unique()
         self.bot = cluster.call(HELD_USER, "CreateBot", name=unique())["person"]["id"]
-        token = cluster.command("token", "create", "test", "--for", self.bot, who=HELD_USER)
-        cluster.keep(BOT, re.findall(r"hansard_[\w-]+", token)[0])
+        token = cluster.command("token", "create", "test", "--for", self.bot, caller=HELD_USER)
+        cluster.set_token(BOT, re.findall(r"hansard_[\w-]+", token)[0])
         room = cluster.call(BOT, "CreateRoom", name=unique())["room"]["id"]
         cluster.call(BOT, "SendMessage", room=room, text=self.text)
 
@@ -35,7 +35,7 @@ class IndirectContent:
         cluster = self.cluster
         for user in (self.bot, cluster.id(ARTIST)):
             try:
-                cluster.command("audit", "forget", user, "--ground=GDPR 17", who=officer)
+                cluster.command("audit", "forget", user, "--ground=GDPR 17", caller=officer)
             except Refused as refused:
                 assert str(refused).startswith("hansard audit forget: 3 "), refused
             else:

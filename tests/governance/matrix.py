@@ -18,7 +18,7 @@ from collections.abc import Callable
 from typing import Any
 
 import fields
-from cluster import FORMATS, GUEST, PATIENCE, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
+from cluster import FORMATS, GUEST, TIMEOUT_SECONDS, VIRUS, Cluster, Export, Json, Refused, Scanner, wait
 from drivers import COLLEAGUE, DRIVERS, TRADER, Medium, Sample, unique
 from forget import BotOwner, withhold_room
 from identifiers import AccountNames, check_mentions
@@ -26,7 +26,7 @@ from indirect import IndirectContent
 from profiles import HELD_USER, Pictures
 
 OFFICER, APPROVER, AUDITOR = "alice", "approver", "auditor"
-LOOK = {"case": "matrix", "reason": "test"}
+AUDIT_ACCESS = {"case": "matrix", "reason": "test"}
 ALL_FORMATS = "--format=eml,html,rsmf"
 
 TEXT_ONLY = dict.fromkeys((Medium.FILE, Medium.PICTURE), "content rules and search do not inspect files or pictures")
@@ -95,10 +95,10 @@ class Matrix:
         with concurrent.futures.ThreadPoolExecutor(8) as pool:
             list(pool.map(run, [field for field in self.fields if DRIVERS[field].medium not in GUARDS[guard]]))
 
-    def expect(self, guard: str, holds: Callable[[Sample], Any], failure: str) -> None:
+    def expect(self, guard: str, predicate: Callable[[Sample], Any], failure: str) -> None:
         def step(field: str) -> None:
             assert (guard, field) in self.samples, "the value was not written"
-            assert holds(self.samples[guard, field]), failure
+            assert predicate(self.samples[guard, field]), failure
 
         self.each(guard, step)
 
@@ -134,7 +134,7 @@ class Matrix:
     def set_up(self) -> None:
         cluster = self.cluster
         token = cluster.command("token", "issue", "--subject", APPROVER, "--role=operator", "--data", cluster.data)
-        cluster.keep(APPROVER, token)
+        cluster.set_token(APPROVER, token)
         segments = {team: self.ids(team) for team in ("research", "sales", "nofiles")}
         self.account_names = AccountNames(cluster, OFFICER)
         segments["research"].append(self.account_names.invited)
@@ -144,12 +144,12 @@ class Matrix:
         tables = "".join(f"segments.{name}.people = {json.dumps(ids)}\n" for name, ids in segments.items())
         self.approve("ProposePolicy", text=POLICY + tables)
         cluster.call(OFFICER, "SetPersonZone", person=guest, zone="ZONE_OUTSIDE")
-        cluster.call(OFFICER, "SaveCase", number=LOOK["case"], title="Governance matrix")
+        cluster.call(OFFICER, "SaveCase", number=AUDIT_ACCESS["case"], title="Governance matrix")
         ends = (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
         everything = {"from": "2000-01-01T00:00:00Z"}
-        self.approve("AskScope", case=LOOK["case"], auditor=cluster.id(AUDITOR), extent=everything, ends=ends)
+        self.approve("AskScope", case=AUDIT_ACCESS["case"], auditor=cluster.id(AUDITOR), extent=everything, ends=ends)
         held = {"people": [*self.ids("held"), cluster.id(HELD_USER)]}
-        self.hold = cluster.call(OFFICER, "PlaceHold", **LOOK, extent=held)["hold"]
+        self.hold = cluster.call(OFFICER, "PlaceHold", **AUDIT_ACCESS, extent=held)["hold"]
         cluster.settle()
 
     def write_records(self) -> None:
@@ -159,7 +159,7 @@ class Matrix:
         self.prepare("legal hold", "held", replace=True)
         # A hold keeps every emoji of its period, so the period must end before the erasable values are written.
         until = datetime.datetime.now(datetime.UTC).isoformat()
-        self.cluster.call(OFFICER, "PlaceHold", **LOOK, extent=self.hold["extent"] | {"until": until})
+        self.cluster.call(OFFICER, "PlaceHold", **AUDIT_ACCESS, extent=self.hold["extent"] | {"until": until})
         self.approve("LiftHold", id=self.hold["id"])
         self.prepare("retention", "writer", replace=True)
         self.prepare("erasure after replacement", "erased", replace=True)
@@ -173,7 +173,7 @@ class Matrix:
 
     def search(self, text: str) -> Json:
         # Queries are logged and exported, so they must not contain a complete marker.
-        return self.cluster.call(AUDITOR, "SearchRecord", look=LOOK, search={"text": f"{text[:-2]}*"})
+        return self.cluster.call(AUDITOR, "SearchRecord", look=AUDIT_ACCESS, search={"text": f"{text[:-2]}*"})
 
     def wait_for_index(self) -> None:
         now = datetime.datetime.now(datetime.UTC)
@@ -194,7 +194,7 @@ class Matrix:
         self.expect(guard, is_exported, f"not readable in the {name} export")
 
     def records(self) -> None:
-        queue = str(self.cluster.pages(AUDITOR, "ListReviews", "items", look=LOOK)).encode()
+        queue = str(self.cluster.pages(AUDITOR, "ListReviews", "items", look=AUDIT_ACCESS)).encode()
         self.expect("review", lambda sample: sample.is_readable_in(queue), "not in the review queue")
         self.wait_for_index()
         self.expect("audit search", self.is_found, "not found")
@@ -217,7 +217,7 @@ class Matrix:
     def forget(self, sample: Sample) -> bool:
         """Whether `audit forget` reports that it erased everything."""
         try:
-            self.cluster.command("audit", "forget", self.cluster.id(sample.author), "--ground=GDPR 17", who=OFFICER)
+            self.cluster.command("audit", "forget", self.cluster.id(sample.author), "--ground=GDPR 17", caller=OFFICER)
         except Refused as refused:
             if not str(refused).startswith("hansard audit forget: 3 "):
                 raise
@@ -225,7 +225,11 @@ class Matrix:
         return True
 
     def expect_searchable(self, guard: str) -> None:
-        self.expect(guard, lambda it: it.driver.medium in TEXT_ONLY or self.is_found(it), "control: never searchable")
+        self.expect(
+            guard,
+            lambda sample: sample.driver.medium in TEXT_ONLY or self.is_found(sample),
+            "control: never searchable",
+        )
 
     def expect_gone(self, guard: str, export: Export) -> None:
         self.expect(guard, lambda sample: not sample.is_visible_to(COLLEAGUE), "still in the history or directory")
@@ -233,7 +237,7 @@ class Matrix:
         self.expect(guard, lambda sample: not sample.has_trace_in(export.everything), "still in a new export")
 
     def is_queued(self, text: str) -> bool:
-        return text in str(self.cluster.pages(AUDITOR, "ListReviews", "items", look=LOOK))
+        return text in str(self.cluster.pages(AUDITOR, "ListReviews", "items", look=AUDIT_ACCESS))
 
     def erasure(self) -> None:
         owner = BotOwner(self.cluster)
@@ -256,8 +260,8 @@ class Matrix:
         self.expect(guard, lambda sample: not self.join(sample, reader), f"the {reader} can join the room")
         self.expect(guard, lambda sample: not sample.is_visible_to(reader), f"the {reader} reads it")
 
-    def join(self, sample: Sample, who: str) -> bool:
-        return bool(sample.room) and "commit" in self.cluster.attempt(who, "JoinRoom", room=sample.room)
+    def join(self, sample: Sample, user: str) -> bool:
+        return bool(sample.room) and "commit" in self.cluster.attempt(user, "JoinRoom", room=sample.room)
 
     def barrier(self) -> None:
         def is_hidden(sample: Sample) -> bool:
@@ -265,12 +269,14 @@ class Matrix:
 
         self.separated("barrier", TRADER)
         # Without its author, a room opens to the other side. A new policy version makes nodes notice that at once.
-        self.expect("barrier", lambda it: not it.room or it.in_room("LeaveRoom"), "the author cannot leave")
+        self.expect("barrier", lambda sample: not sample.room or sample.in_room("LeaveRoom"), "the author cannot leave")
         self.approve("ProposePolicy", text=self.cluster.call(OFFICER, "GetPolicy")["text"].replace("Barrier", "New"))
         for room in [sample.room for (guard, _), sample in self.samples.items() if guard == "barrier" and sample.room]:
             wait("a room to open", lambda room=room: "room" in self.cluster.attempt(TRADER, "GetRoom", room=room))
         self.expect("barrier", is_hidden, "the trader reads it after the author has left")
-        self.expect("barrier", lambda it: not it.room or self.join(it, TRADER), "control: the trader cannot join")
+        self.expect(
+            "barrier", lambda sample: not sample.room or self.join(sample, TRADER), "control: the trader cannot join"
+        )
         self.expect("barrier", is_hidden, "the trader reads it after joining")
 
     def rule_for_guests(self, field: str) -> None:
@@ -375,7 +381,7 @@ def main() -> None:
     parser.add_argument("hansard", type=pathlib.Path, help="the binary to test")
     parser.add_argument("--only", default="", help="test only the fields whose names contain this text")
     parser.add_argument("--data", type=pathlib.Path, help="keep the data, logs and exports in this new directory")
-    parser.add_argument("--expiry-seconds", type=float, default=PATIENCE, help="the longest wait for retention")
+    parser.add_argument("--expiry-seconds", type=float, default=TIMEOUT_SECONDS, help="the longest wait for retention")
     arguments = parser.parse_args()
     fields.check()
     selected = [field for field in DRIVERS if arguments.only in field]

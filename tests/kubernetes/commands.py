@@ -42,7 +42,7 @@ def failure(action: Callable[[], Any]) -> str:
     raise AssertionError(f"expected a failure, but got: {result}")
 
 
-def wait(what: str, probe: Callable[[], Any]) -> Any:
+def wait(description: str, probe: Callable[[], Any]) -> Any:
     """Returns the first true result of `probe`. A failed command is retried."""
     deadline, last = time.monotonic() + TIMEOUT_SECONDS, None
     while time.monotonic() < deadline:
@@ -52,7 +52,7 @@ def wait(what: str, probe: Callable[[], Any]) -> Any:
         except Failed as error:
             last = error
         time.sleep(2)
-    raise TimeoutError(f"timed out waiting for {what}") from last
+    raise TimeoutError(f"timed out waiting for {description}") from last
 
 
 def substitute(text: str, replacements: dict[str, str]) -> str:

@@ -48,15 +48,15 @@ class Namespace:
     def kubectl(self, arguments: str, stdin: str = "") -> str:
         return run(f"kubectl -n {self.name} {arguments}", stdin)
 
-    def get(self, what: str) -> Json:
-        found = json.loads(self.kubectl(f"get {what} -o json"))
+    def get(self, resource: str) -> Json:
+        found = json.loads(self.kubectl(f"get {resource} -o json"))
         return found.get("items", found)
 
     def apply(self, *objects: Json) -> None:
         self.kubectl("apply -f -", json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
 
-    def wait_for(self, condition: str, what: str) -> None:
-        self.kubectl(f"wait --for {condition} {what} --timeout {TIMEOUT_SECONDS}s")
+    def wait_for(self, condition: str, resource: str) -> None:
+        self.kubectl(f"wait --for {condition} {resource} --timeout {TIMEOUT_SECONDS}s")
 
     def wait_for_rollouts(self) -> None:
         """Waits until every workload has only up-to-date, ready pods, and the replaced pods are gone."""

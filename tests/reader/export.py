@@ -18,11 +18,11 @@ from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-import beside
 import ed25519
 import record
+import unhashed
+from errors import VerificationError
 from known import Known
-from wrong import Wrong
 
 META = "0" * 32
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -82,14 +82,14 @@ def header(line: Line) -> bytes:
         ("subject_shard", bytes.fromhex),
         ("epoch", number),
     ]
-    there = sum(1 << bit for bit, (name, _) in enumerate(optional) if name in line)
-    fixed = b"\x01" + number(line["kind_number"], 2) + number(there, 2) + bytes.fromhex(line["shard"]) + number(line["index"])
+    presence_bits = sum(1 << bit for bit, (name, _) in enumerate(optional) if name in line)
+    fixed = b"\x01" + number(line["kind_number"], 2) + number(presence_bits, 2) + bytes.fromhex(line["shard"]) + number(line["index"])
     fixed += number(micros(line["time"])) + bytes.fromhex(line["actor"]) + bytes.fromhex(line["request_id"])
     fixed += number(line["level"]) + number(line["rule"], 2)
     return fixed + b"".join(write(line[name]) for name, write in optional if name in line)
 
 
-def once(fields: list[tuple[str, Any]]) -> Line:
+def reject_duplicates(fields: list[tuple[str, Any]]) -> Line:
     line = dict(fields)
     if len(line) != len(fields):
         raise ValueError("a field appears twice")
@@ -112,16 +112,16 @@ class Tree:
         self.nodes: list[bytes] = []
 
     def push(self, height: int, node: bytes) -> None:
-        place = self.size >> height
-        while place & 1:
-            node, place = hashlib.sha256(b"\1" + self.nodes.pop() + node).digest(), place >> 1
+        position = self.size >> height
+        while position & 1:
+            node, position = hashlib.sha256(b"\1" + self.nodes.pop() + node).digest(), position >> 1
         self.nodes.append(node)
         self.size += 1 << height
 
-    def fill(self, to: int, hashes: Iterator[bytes]) -> None:
+    def fill(self, size: int, hashes: Iterator[bytes]) -> None:
         """Fills in omitted entries up to `size`. Each hash covers the widest subtree that fits, from left to right."""
-        while self.size < to:
-            height = (to - self.size).bit_length() - 1
+        while self.size < size:
+            height = (size - self.size).bit_length() - 1
             if self.size:
                 height = min(height, (self.size & -self.size).bit_length() - 1)
             self.push(height, next(hashes, b""))
@@ -143,7 +143,7 @@ class Ledger:
         self.keys: dict[int, bytes] = {}
         self.voters: dict[str, list[int]] = {}
 
-    def take(self, line: Line) -> None:
+    def apply(self, line: Line) -> None:
         data = memoryview(content(line))
 
         def take(size: int) -> bytes:
@@ -187,7 +187,7 @@ class Ledger:
                     name = f"hansard/{self.cluster}/node/{node}"
                     text = f"hansard: the next key\n{name}\n{base64.b64encode(key).decode()}\n"
                     if not ed25519.verify(self.keys[node], text.encode(), bytes(data)):
-                        raise Wrong(f"node {node} has a new key that its old one did not sign")
+                        raise VerificationError(f"node {node} has a new key that its old one did not sign")
                 self.keys[node] = key
 
     def check(self, note: str, shard: str, known: Known) -> tuple[int, bytes]:
@@ -199,7 +199,7 @@ class Ledger:
         text += "\n"
         origin, size, root = text.splitlines()[:3]
         if origin != f"hansard/{self.cluster}/{shard}":
-            raise Wrong(f"the checkpoint of shard {shard} belongs to {origin}")
+            raise VerificationError(f"the checkpoint of shard {shard} belongs to {origin}")
         signatures = {name: base64.b64decode(data) for _, name, data in (line.split(" ") for line in lines.splitlines())}
         signed = 0
         for node in self.voters[shard]:
@@ -209,7 +209,7 @@ class Ledger:
             counts = not known.keys or key in known.keys
             signed += counts and found[:4] == identity and ed25519.verify(key, text.encode(), found[4:])
         if signed <= len(self.voters[shard]) // 2:
-            raise Wrong(f"the checkpoint of shard {shard}: {signed} of {len(self.voters[shard])} nodes have signed it")
+            raise VerificationError(f"the checkpoint of shard {shard}: {signed} of {len(self.voters[shard])} nodes have signed it")
         return int(size), base64.b64decode(root)
 
 
@@ -217,84 +217,84 @@ def lines(path: pathlib.Path) -> Iterator[tuple[str, Line]]:
     with open(path, encoding="utf-8") as file:
         for number, text in enumerate(file, 1):
             try:
-                yield f"{path.name}, line {number}", json.loads(text, object_pairs_hook=once)
+                yield f"{path.name}, line {number}", json.loads(text, object_pairs_hook=reject_duplicates)
             except ValueError as error:
-                raise Wrong(f"{path.name}, line {number}: invalid JSON ({error})") from error
+                raise VerificationError(f"{path.name}, line {number}: invalid JSON ({error})") from error
 
 
-def check_words(place: str, line: Line) -> None:
+def check_readable_fields(location: str, line: Line) -> None:
     """Checks that the readable fields, which are not hashed, match the hashed values, and that the line has no extra
     fields.
     """
     if added := (line.keys() - FIELDS) | (line.get("refused", {}).keys() - {"reason", "count", "first", "last", "action_number", "reason_number"}):
-        raise Wrong(f"{place}: unknown fields: {', '.join(sorted(added))}")
+        raise VerificationError(f"{location}: unknown fields: {', '.join(sorted(added))}")
     if (kind := record.numbers("`kind_number`").get(line["kind_number"])) != line["kind"]:
-        raise Wrong(f"{place}: the recorded kind is {kind}")
+        raise VerificationError(f"{location}: the recorded kind is {kind}")
     if "refused" in line and record.numbers("`reason_number`").get(line["refused"]["reason_number"]) != line["refused"]["reason"]:
-        raise Wrong(f"{place}: the refusal reason does not match the recorded number")
+        raise VerificationError(f"{location}: the refusal reason does not match the recorded number")
     if "blackened" in line:
         if line["kind"] not in MASKABLE_KINDS or "commitment" not in line or "salt" in line or line["state"] in ("erased", "withheld"):
-            raise Wrong(f"{place}: the entry is marked as masked, but its kind or state does not allow that")
+            raise VerificationError(f"{location}: the entry is marked as masked, but its kind or state does not allow that")
     elif bool(line.get("content")) + ("content_hex" in line) + ("commitment" in line) > 1:
-        raise Wrong(f"{place}: the entry has additional content that was not recorded")
+        raise VerificationError(f"{location}: the entry has additional content that was not recorded")
     if unknown := line.get("content", {}).keys() - VALUES.keys():
-        raise Wrong(f"{place}: this reader is older than the export, and does not know what {', '.join(sorted(unknown))} is")
+        raise VerificationError(f"{location}: this reader is older than the export, and does not know what {', '.join(sorted(unknown))} is")
     withheld = line["kind"] in ("refused", "claimed", "slot_claimed", "deferred") and line["level"] >= 2 and line["shard"] != META
     if "commitment" in line and "blackened" not in line and line["state"] != ("withheld" if withheld else "erased"):
-        raise Wrong(f"{place}: the text is missing, but the entry is not marked as erased")
+        raise VerificationError(f"{location}: the text is missing, but the entry is not marked as erased")
     if "refused" in line:
         kind = record.numbers("`kind_number`").get(line["refused"]["action_number"])
     texts = []
     if line["shard"] == META and "commitment" in line:
         if kind not in PROFILE_KINDS or "salt" in line:
-            raise Wrong(f"{place}: the content is missing, but this entry cannot be erased")
+            raise VerificationError(f"{location}: the content is missing, but this entry cannot be erased")
     elif line["shard"] == META and (line["kind"] != "refused" or "content_text" in line):
         try:
-            texts = record.user_text(kind, record.said(kind, content(line)))
+            texts = record.user_text(kind, record.decode(kind, content(line)))
         except ValueError as error:
-            raise Wrong(f"{place}: {error}") from error
+            raise VerificationError(f"{location}: {error}") from error
     if line.get("content_text", texts) != texts:
-        raise Wrong(f"{place}: content_text does not match the content")
+        raise VerificationError(f"{location}: content_text does not match the content")
 
 
 def check_erasures(path: pathlib.Path) -> None:
     """Checks that each erased entry outside rooms has a later entry that erased it. Needs a complete export."""
     missing = {}
-    for place, line in lines(path):
+    for location, line in lines(path):
         if line["state"] == "erased" and "seq" not in line:
-            missing[line["index"]] = place
+            missing[line["index"]] = location
         elif line["kind"] in ("profile_erased", "entry_erased"):
             missing.pop(line["target_seq"], None)
     if missing:
-        raise Wrong(f"{missing[min(missing)]}: the content is missing, but no entry records an erasure")
+        raise VerificationError(f"{missing[min(missing)]}: the content is missing, but no entry records an erasure")
 
 
 def check_record(
-    path: pathlib.Path, shard: str, fill: Iterator[bytes], whole_rooms: bool, ledger: Ledger | None, known: list[bytes], settled: bool
+    path: pathlib.Path, shard: str, fill: Iterator[bytes], has_complete_rooms: bool, ledger: Ledger | None, known: list[bytes], settled: bool
 ) -> tuple[Tree, int]:
-    tree, rooms, count, states = Tree(), dict[str, int](), 0, beside.States()
-    for place, line in lines(path):
+    tree, rooms, count, states = Tree(), dict[str, int](), 0, unhashed.States()
+    for location, line in lines(path):
         if line["shard"] != shard or line["index"] < tree.size:
-            raise Wrong(f"{place}: entry {line['index']} of shard {line['shard']} is out of place; expected entry {tree.size} of {shard}")
-        check_words(place, line)
-        found = leaf(line)
-        if found.hex() != line["leaf"]:
-            raise Wrong(f"{place}: the entry does not match its leaf hash")
-        if whole_rooms and "room" in line and "seq" in line:
+            raise VerificationError(f"{location}: entry {line['index']} of shard {line['shard']} is out of place; expected entry {tree.size} of {shard}")
+        check_readable_fields(location, line)
+        computed_leaf = leaf(line)
+        if computed_leaf.hex() != line["leaf"]:
+            raise VerificationError(f"{location}: the entry does not match its leaf hash")
+        if has_complete_rooms and "room" in line and "seq" in line:
             last = rooms.get(line["room"], 0)
             # A restore lost the entries in between, and this entry records that.
             restored = line["kind"] == "room_restored" and line.get("target_seq") == last
             if line["seq"] != last + 1 and not restored:
-                raise Wrong(f"{place}: expected seq {last + 1} of room {line['room']}, but found {line['seq']}")
+                raise VerificationError(f"{location}: expected seq {last + 1} of room {line['room']}, but found {line['seq']}")
             rooms[line["room"]] = line["seq"]
-            states.take(place, line)
+            states.add(location, line)
         if ledger:
-            ledger.take(line)
+            ledger.apply(line)
         tree.fill(line["index"], fill)
-        tree.push(0, found)
+        tree.push(0, computed_leaf)
         count += 1
-        if line["index"] < len(known) and known[line["index"]] != found:
-            raise Wrong(f"{place}: an earlier export has a different entry here, so the history was rewritten")
+        if line["index"] < len(known) and known[line["index"]] != computed_leaf:
+            raise VerificationError(f"{location}: an earlier export has a different entry here, so the history was rewritten")
     states.check(settled)
     return tree, count
 
@@ -305,72 +305,72 @@ def check_ends(folder: pathlib.Path, manifest: Line, known: Known) -> None:
     Each log must have all entries from before the cluster recorded this export, and may end at most a minute before
     another log.
     """
-    read = [(line["request_id"], micros(line["time"])) for shard in manifest["shards"] for _, line in lines(folder / f"{shard}.jsonl")]
-    until = max([time - 60_000_000 for _, time in read] + [time for request, time in read if request == manifest.get("noted")])
+    requests = [(line["request_id"], micros(line["time"])) for shard in manifest["shards"] for _, line in lines(folder / f"{shard}.jsonl")]
+    until = max([time - 60_000_000 for _, time in requests] + [time for request, time in requests if request == manifest.get("noted")])
     for shard, part in manifest["shards"].items():
-        said = known.said.get((manifest["cluster"], shard), [])
-        if any(index >= part["read_to"] and micros(time) <= until for index, time in said):
-            raise Wrong(f"{shard}.jsonl ends after {part['read_to']} entries, but more existed: the file is stale or truncated")
+        earlier = known.entry_times.get((manifest["cluster"], shard), [])
+        if any(index >= part["read_to"] and micros(time) <= until for index, time in earlier):
+            raise VerificationError(f"{shard}.jsonl ends after {part['read_to']} entries, but more existed: the file is stale or truncated")
 
 
 def check(folder: pathlib.Path, known: Known) -> str:
     manifest = json.loads((folder / "manifest.json").read_text())
     if not manifest["complete"]:
-        raise Wrong("the export is not complete")
+        raise VerificationError("the export is not complete")
     proof, ledger, count = folder / "proof", Ledger(), 0
-    whole_rooms = manifest.get("person") is None and manifest.get("collection") is None
-    whole = whole_rooms and not manifest["rooms"]
+    has_complete_rooms = manifest.get("person") is None and manifest.get("collection") is None
+    is_complete = has_complete_rooms and not manifest["rooms"]
     for shard, part in manifest["shards"].items():
         if part["lines"] and shard not in manifest["proved"]:
-            raise Wrong(f"no checkpoint proves the audit log of shard {shard}")
+            raise VerificationError(f"no checkpoint proves the audit log of shard {shard}")
     for shard in sorted(manifest["proved"], key=lambda shard: shard != META):
         path = folder / f"{shard}.jsonl"
-        if shard == META and not whole:
+        if shard == META and not is_complete:
             chosen, path = path, proof / "meta.jsonl"
             # An entry may have been erased between the writing of the two files, which leaves its hash unchanged.
             proved = {line["leaf"] for _, line in lines(path)}
-            for place, line in lines(chosen):
-                check_words(place, line)
+            for location, line in lines(chosen):
+                check_readable_fields(location, line)
                 if leaf(line).hex() != line["leaf"] or line["leaf"] not in proved:
-                    raise Wrong(f"{place}: no checkpoint proves this entry")
-        elif whole:
+                    raise VerificationError(f"{location}: no checkpoint proves this entry")
+        elif is_complete:
             check_erasures(path)
         hashes = proof / f"{shard}.hashes"
         data = hashes.read_bytes() if hashes.exists() else b""
-        fill = iter([data[at : at + 32] for at in range(0, len(data), 32)])
+        fill = iter([data[offset : offset + 32] for offset in range(0, len(data), 32)])
         before = known.leaves.get((manifest["cluster"], shard), [])
-        tree, entries = check_record(path, shard, fill, whole_rooms and shard != META, ledger if shard == META else None, before, "release" in manifest)
+        tree, entries = check_record(path, shard, fill, has_complete_rooms and shard != META, ledger if shard == META else None, before, "release" in manifest)
         try:
             size, root = ledger.check((proof / f"{shard}.checkpoint").read_text(encoding="utf-8"), shard, known)
         except FileNotFoundError as error:
-            raise Wrong(f"{error.filename} is missing") from error
+            raise VerificationError(f"{error.filename} is missing") from error
         tree.fill(size, fill)
         if (tree.size, tree.root()) != (size, root):
-            raise Wrong(f"{path.name}: the entries do not match the signed checkpoint")
+            raise VerificationError(f"{path.name}: the entries do not match the signed checkpoint")
         count += entries
     if missing := ledger.voters.keys() - manifest["shards"].keys():
-        raise Wrong(f"the audit logs of these shards are missing: {', '.join(sorted(missing))}")
-    if whole and known.said:
+        raise VerificationError(f"the audit logs of these shards are missing: {', '.join(sorted(missing))}")
+    if is_complete and known.entry_times:
         check_ends(folder, manifest, known)
-    blackened = beside.check(folder, manifest)
-    said = f"{count} entries match the audit log, and are signed" + ("" if known.keys else " with keys that were not checked against --known")
-    said += f"; {blackened} of them have blackened passages, and nothing proves the rest of their texts" if blackened else ""
-    return said if whole else f"{said}; they are a selection, not the complete audit log"
+    masked = unhashed.check(folder, manifest)
+    summary = f"{count} entries match the audit log, and are signed" + ("" if known.keys else " with keys that were not checked against --known")
+    summary += f"; {masked} of them have blackened passages, and nothing proves the rest of their texts" if masked else ""
+    return summary if is_complete else f"{summary}; they are a selection, not the complete audit log"
 
 
 def main() -> None:
-    folders, _, named = (" ".join(sys.argv[1:]) + " ").partition("--known ")
+    folders, _, known_paths = (" ".join(sys.argv[1:]) + " ").partition("--known ")
     if not folders.strip():
         raise SystemExit(__doc__)
-    known, wrong = Known(named.split()), False
+    known, failed = Known(known_paths.split()), False
     for folder in folders.split():
         try:
-            said = check(pathlib.Path(folder), known)
-            print(f"{folder}: {said}" if len(folders.split()) > 1 else said)
-        except (Wrong, KeyError, OSError, ValueError) as error:
-            wrong = True
+            summary = check(pathlib.Path(folder), known)
+            print(f"{folder}: {summary}" if len(folders.split()) > 1 else summary)
+        except (VerificationError, KeyError, OSError, ValueError) as error:
+            failed = True
             print(f"{folder}: {error!r}", file=sys.stderr)
-    if wrong:
+    if failed:
         raise SystemExit(1)
 
 

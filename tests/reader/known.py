@@ -14,7 +14,7 @@ class Known:
     def __init__(self, paths: list[str]) -> None:
         self.keys: set[bytes] = set()
         self.leaves: dict[tuple[str, str], list[bytes]] = {}
-        self.said: dict[tuple[str, str], list[tuple[int, str]]] = {}
+        self.entry_times: dict[tuple[str, str], list[tuple[int, str]]] = {}
         for path in map(pathlib.Path, paths):
             if path.is_file():
                 # Each line of `hansard audit keys` has a name, a four-byte key id, a type and the key.
@@ -22,7 +22,7 @@ class Known:
                 continue
             manifest = json.loads((path / "manifest.json").read_text())
             for shard in manifest["shards"]:
-                place, lines = (manifest["cluster"], shard), (path / f"{shard}.jsonl").read_text(encoding="utf-8").split("\n")
+                log, lines = (manifest["cluster"], shard), (path / f"{shard}.jsonl").read_text(encoding="utf-8").split("\n")
                 entries = [json.loads(line) for line in lines if line]
-                self.leaves[place] = [bytes.fromhex(entry["leaf"]) for entry in entries]
-                self.said[place] = [(entry["index"], entry["time"]) for entry in entries if entry["kind"] not in HOUSEKEEPING]
+                self.leaves[log] = [bytes.fromhex(entry["leaf"]) for entry in entries]
+                self.entry_times[log] = [(entry["index"], entry["time"]) for entry in entries if entry["kind"] not in HOUSEKEEPING]

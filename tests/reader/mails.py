@@ -18,15 +18,15 @@ from collections.abc import Iterator
 from typing import Any
 
 
-def archived(held: bytes) -> Iterator[dict[str, Any]]:
-    with zipfile.ZipFile(io.BytesIO(held)) as archive:
+def archived(content: bytes) -> Iterator[dict[str, Any]]:
+    with zipfile.ZipFile(io.BytesIO(content)) as archive:
         broken = archive.testzip()
         manifest = json.loads(archive.read("rsmf_manifest.json"))
-        named = [attached for event in manifest["events"] for attached in event.get("attachments", [])]
-        wanted = ["rsmf_manifest.json", *(attached["id"] for attached in named)]
-        if broken or archive.namelist() != wanted:
-            sys.exit(f"the archive contains {archive.namelist()}, expected {wanted}; damaged: {broken}")
-        for attached in named:
+        attachments = [attached for event in manifest["events"] for attached in event.get("attachments", [])]
+        expected = ["rsmf_manifest.json", *(attached["id"] for attached in attachments)]
+        if broken or archive.namelist() != expected:
+            sys.exit(f"the archive contains {archive.namelist()}, expected {expected}; damaged: {broken}")
+        for attached in attachments:
             yield attached | {"held": archive.read(attached["id"]).hex()}
 
 
@@ -34,11 +34,11 @@ def files(path: str) -> Iterator[dict[str, Any]]:
     with open(path, "rb") as file:
         mail = email.message_from_binary_file(file, policy=email.policy.default)
     for part in mail.iter_attachments():
-        name, held = part.get_filename(), part.get_payload(decode=True)
+        name, content = part.get_filename(), part.get_payload(decode=True)
         if path.endswith(".rsmf") and name == "rsmf.zip":
-            yield from archived(held)
+            yield from archived(content)
         else:
-            yield {"name": name, "type": part.get_content_type(), "held": held.hex()}
+            yield {"name": name, "type": part.get_content_type(), "held": content.hex()}
     defects = [defect for part in mail.walk() for defect in part.defects]
     if defects:
         sys.exit(f"{path} is a malformed e-mail: {defects}")

@@ -11,18 +11,18 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "comply" / "entry-
 def table(head: str) -> dict[str, str]:
     """Returns the rows of a table in the format's page, by their first column."""
     rows = PAGE.read_text(encoding="utf-8").split(f"\n| {head} |", 1)[1].split("\n\n", 1)[0].splitlines()[2:]
-    found = {}
+    cells = {}
     for row in rows:
-        names, said = (part.strip() for part in row.strip("| ").split(" | ", 1))
-        found |= {name.strip("` "): said for name in names.split(",")}
-    return found
+        names, cell = (part.strip() for part in row.strip("| ").split(" | ", 1))
+        cells |= {name.strip("` "): cell for name in names.split(",")}
+    return cells
 
 
 @functools.cache
 def numbers(head: str) -> dict[int, str]:
     """Returns the name of each number in one of the page's lists."""
     line = next(line for line in PAGE.read_text(encoding="utf-8").splitlines() if line.startswith(f"- {head}: "))
-    return {int(number): said for number, said in re.findall(r"(\d+) `(\w+)`", line)}
+    return {int(number): name for number, name in re.findall(r"(\d+) `(\w+)`", line)}
 
 
 class Reader:
@@ -48,7 +48,7 @@ class Reader:
             return [self.read(form[:-1]) for _ in range(self.count())]
         if form.endswith("?"):
             return self.read(form[:-1]) if self.read("flag") else None
-        whole = {"node": "u64 text text text", "place": "id u64*", "message": "id count", "extent": "id* id* id* text* time time"}
+        composites = {"node": "u64 text text text", "place": "id u64*", "message": "id count", "extent": "id* id* id* text* time time"}
         match form:
             case "id":
                 return self.take(16).hex()
@@ -68,12 +68,12 @@ class Reader:
                 return self.take(len(self.data)).hex()
             case "attributes":
                 return {self.count(): self.take(self.count()).hex() for _ in range(self.count())}
-            case _ if form in whole:
-                return [self.read(part) for part in whole[form].split()]
+            case _ if form in composites:
+                return [self.read(part) for part in composites[form].split()]
         raise ValueError(f"docs/comply/entry-format.md does not define the type {form}")
 
 
-def said(kind: str, content: bytes) -> dict[str, object]:
+def decode(kind: str, content: bytes) -> dict[str, object]:
     """Decodes the content of an entry of this kind into named values. Fails if bytes are left over."""
     forms = table("kind").get(kind)
     if forms is None:

@@ -65,8 +65,8 @@ def run(command: str, members: dict[str, bytes]) -> bytes:
 def rar() -> bytes:
     """Builds a pre-RAR5 archive of the EICAR test file, since no free tool writes this format."""
 
-    def block(kind: int, flags: int, rest: bytes) -> bytes:
-        head = struct.pack("<BHH", kind, flags, 7 + len(rest)) + rest
+    def block(kind: int, flags: int, body: bytes) -> bytes:
+        head = struct.pack("<BHH", kind, flags, 7 + len(body)) + body
         return struct.pack("<H", zlib.crc32(head) & 0xFFFF) + head
 
     header = struct.pack("<IIBIIBBHI", 68, 68, 3, zlib.crc32(EICAR), 0x5C210000, 20, 0x30, 9, 0x81A4) + b"eicar.com"

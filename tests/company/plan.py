@@ -4,7 +4,7 @@ import dataclasses
 from typing import Any
 
 # The request field in which a method refers to an earlier entry, if it is not `targetSeq`.
-TARGET = {"SendMessage": "threadSeq", "MarkRead": "seq"}
+TARGET_FIELDS = {"SendMessage": "threadSeq", "MarkRead": "seq"}
 
 
 @dataclasses.dataclass
@@ -14,10 +14,10 @@ class Step:
     `target` is the index of the earlier step that the call refers to.
     """
 
-    by: str
+    sender: str
     method: str
     body: dict[str, Any]
-    of: int | None = None
+    target: int | None = None
 
 
 @dataclasses.dataclass
@@ -32,13 +32,13 @@ class Room:
     direct: bool = False
     steps: list[Step] = dataclasses.field(default_factory=list)
 
-    def add(self, by: str, method: str, of: int | None = None, **body: Any) -> int:
+    def add(self, sender: str, method: str, target: int | None = None, **body: Any) -> int:
         """Appends a step and returns its index."""
-        self.steps.append(Step(by, method, body, of))
+        self.steps.append(Step(sender, method, body, target))
         return len(self.steps) - 1
 
-    def say(self, by: str, text: str, of: int | None = None, **more: Any) -> int:
-        return self.add(by, "SendMessage", of, text=text, **more)
+    def send(self, sender: str, text: str, target: int | None = None, **fields: Any) -> int:
+        return self.add(sender, "SendMessage", target, text=text, **fields)
 
     @property
     def kind(self) -> str:

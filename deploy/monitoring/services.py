@@ -14,7 +14,7 @@ import time
 import typing
 
 # The EICAR test file, reversed so that scanners do not flag this source file.
-HARMLESS_VIRUS = b"*H+H$!ELIF-TSET-SURIVITNA-DRADNATS-RACIE$}7)CC7)^P(45XZP\\4[PA@%P!O5X"[::-1]
+EICAR = b"*H+H$!ELIF-TSET-SURIVITNA-DRADNATS-RACIE$}7)CC7)^P(45XZP\\4[PA@%P!O5X"[::-1]
 
 
 def serve(server: socketserver.ThreadingTCPServer | http.server.ThreadingHTTPServer) -> int:
@@ -30,12 +30,12 @@ class Provider:
     """
 
     def __init__(self, keys: str) -> None:
-        self.is_away = False
+        self.is_down = False
         provider = self
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                if provider.is_away or not self.path.endswith(("/keys", "/openid-configuration")):
+                if provider.is_down or not self.path.endswith(("/keys", "/openid-configuration")):
                     self.send_error(403)
                     return
                 body = json.dumps({"issuer": provider.url, **json.loads(keys)}).encode()
@@ -54,12 +54,12 @@ class MailServer:
     """Accepts e-mails, unless `is_down`."""
 
     def __init__(self) -> None:
-        self.is_away = False
+        self.is_down = False
         server = self
 
         class Handler(socketserver.StreamRequestHandler):
             def handle(self) -> None:
-                if server.is_away:
+                if server.is_down:
                     return
                 self.wfile.write(b"220 mail\r\n")
                 for line in self.rfile:
@@ -75,7 +75,7 @@ class MailServer:
 def configure_clamd(folder: pathlib.Path) -> pathlib.Path:
     """Writes the settings of a clamd that detects the test file and listens on `clamd.sock` in this folder."""
     (folder / "signatures").mkdir()
-    (folder / "signatures/test.ndb").write_text(f"Eicar-Test-Signature:0:0:{HARMLESS_VIRUS.hex()}\n")
+    (folder / "signatures/test.ndb").write_text(f"Eicar-Test-Signature:0:0:{EICAR.hex()}\n")
     settings = folder / "clamd.conf"
     settings.write_text(
         f"DatabaseDirectory {folder}/signatures\nTemporaryDirectory {folder}\nLocalSocket {folder}/clamd.sock\n"

@@ -1,5 +1,5 @@
 """The error type for failed verifications."""
 
 
-class Wrong(Exception):
+class VerificationError(Exception):
     """An export failed verification. The message gives the location and the problem."""

@@ -4,8 +4,8 @@ import threading
 import time
 from typing import Any
 
-from dev import PATIENCE, Json, Refused
-from script import TARGET, Room
+from dev import TIMEOUT_SECONDS, Json, Refused
+from plan import TARGET_FIELDS, Room
 from staff import Staff
 
 
@@ -18,9 +18,9 @@ class Maker:
         self.heads: dict[str, int] = {}
         self.members: dict[str, list[str]] = {}
         self.special: dict[str, Json] = {}
-        self._noting = threading.Lock()
+        self._lock = threading.Lock()
 
-    def do(self, who: str, method: str, **body: Any) -> Json:
+    def call(self, caller: str, method: str, **body: Any) -> Json:
         """Calls a method, after replacing the names of users, groups and files with their ids."""
         ids = self.staff.ids
         if "person" in body:
@@ -30,35 +30,35 @@ class Maker:
         if "mentionGroups" in body:
             body["mentionGroups"] = [self.staff.groups[group] for group in body["mentionGroups"]]
         if "files" in body:
-            body["files"] = [self.dev.upload(who, name, self.files[name]) for name in body["files"]]
-        person = self.staff.people.get(who)
-        return self.dev.call(who, method, outside=person is not None and person.zone == "outside", **body)
+            body["files"] = [self.dev.upload(caller, name, self.files[name]) for name in body["files"]]
+        person = self.staff.people.get(caller)
+        return self.dev.call(caller, method, outside=person is not None and person.zone == "outside", **body)
 
-    def act(self, who: str, method: str, name: str, of: int | None = None, **body: Any) -> int:
+    def call_in_room(self, caller: str, method: str, name: str, target: int | None = None, **body: Any) -> int:
         """Calls a method in a room, and returns the seq of the new entry."""
-        if of is not None:
-            body[TARGET.get(method, "targetSeq")] = str(of)
-        answer = self.do(who, method, room=self.ids[name], **body)
-        seq = int(answer.get("commit", {}).get("seq", 0))
+        if target is not None:
+            body[TARGET_FIELDS.get(method, "targetSeq")] = str(target)
+        response = self.call(caller, method, room=self.ids[name], **body)
+        seq = int(response.get("commit", {}).get("seq", 0))
         self.heads[name] = max(self.heads[name], seq)
         if method in ("InviteMember", "JoinRoom"):
-            self.members[name].append(body.get("person", who))
+            self.members[name].append(body.get("person", caller))
         elif method == "LeaveRoom":
-            self.members[name].remove(who)
+            self.members[name].remove(caller)
         if "files" in body:
-            self._judged(who, name, seq, len(body["files"]))
+            self._wait_for_verdicts(caller, name, seq, len(body["files"]))
         return seq
 
-    def _judged(self, who: str, name: str, seq: int, files: int) -> None:
+    def _wait_for_verdicts(self, caller: str, name: str, seq: int, files: int) -> None:
         """Waits for the virus scan verdicts. Each is a separate entry, so waiting keeps the seqs the same in every run.
         """
-        self.entry(who, name, seq + files - 1, "file_judged")
+        self.wait_for_entry(caller, name, seq + files - 1, "file_judged")
 
-    def entry(self, who: str, name: str, after: int, kind: str) -> int:
+    def wait_for_entry(self, caller: str, name: str, after: int, kind: str) -> int:
         """Waits for an entry that the servers add by themselves, and returns its seq."""
-        until = time.monotonic() + PATIENCE
-        while time.monotonic() < until:
-            page = self.do(who, "ListHistory", room=self.ids[name], afterSeq=str(after), pageSize=100)
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while time.monotonic() < deadline:
+            page = self.call(caller, "ListHistory", room=self.ids[name], afterSeq=str(after), pageSize=100)
             self.heads[name] = max(self.heads[name], int(page.get("headSeq", 0)))
             for event in page.get("events", []):
                 if event["kind"] == kind:
@@ -66,43 +66,43 @@ class Maker:
             time.sleep(0.02)
         raise SystemExit(f"{name} got no {kind} entry after seq {after}")
 
-    def refused(self, reason: str, who: str, method: str, name: str, **body: Any) -> None:
+    def expect_refusal(self, reason: str, caller: str, method: str, name: str, **body: Any) -> None:
         """Calls a method in a room, and expects a refusal with this reason."""
         try:
-            self.act(who, method, name, **body)
+            self.call_in_room(caller, method, name, **body)
         except Refused as refused:
             if refused.reason == reason:
                 return
             raise
         raise SystemExit(f"{method} in {name} is not refused with {reason}")
 
-    def note(self, what: str, name: str, seq: int, **more: Any) -> int:
+    def note(self, label: str, name: str, seq: int, **details: Any) -> int:
         """Records an example message for company.json, and returns its seq."""
-        with self._noting:
-            self.special[what] = {"room": name, "seq": seq} | more
+        with self._lock:
+            self.special[label] = {"room": name, "seq": seq} | details
         return seq
 
     def open(self, room: Room) -> None:
         if room.direct:
-            made = self.do(room.owner, "OpenDirectRoom", person=room.members[1])["room"]
+            created = self.call(room.owner, "OpenDirectRoom", person=room.members[1])["room"]
         else:
             visibility = "VISIBILITY_PUBLIC" if room.public else "VISIBILITY_PRIVATE"
-            made = self.do(room.owner, "CreateRoom", name=room.name, topic=room.topic, visibility=visibility)["room"]
-        self.ids[room.name], self.heads[room.name] = made["id"], int(made["headSeq"])
+            created = self.call(room.owner, "CreateRoom", name=room.name, topic=room.topic, visibility=visibility)["room"]
+        self.ids[room.name], self.heads[room.name] = created["id"], int(created["headSeq"])
         self.members[room.name] = list(room.members) if room.direct else [room.owner]
 
     def _invite_guest(self, room: Room, guest: str) -> None:
         """Approves the guest for the room, then invites them. Retries, since the room's leader may learn of the
         approval late.
         """
-        self.do("ruth.abelard", "AllowContact", room=self.ids[room.name], person=guest)
-        until = time.monotonic() + PATIENCE
+        self.call("ruth.abelard", "AllowContact", room=self.ids[room.name], person=guest)
+        deadline = time.monotonic() + TIMEOUT_SECONDS
         while True:
             try:
-                self.act(room.owner, "InviteMember", room.name, person=guest, role="ROLE_GUEST")
+                self.call_in_room(room.owner, "InviteMember", room.name, person=guest, role="ROLE_GUEST")
                 return
             except Refused as refused:
-                if refused.reason != "CONTACT_NEEDED" or time.monotonic() > until:
+                if refused.reason != "CONTACT_NEEDED" or time.monotonic() > deadline:
                     raise
             time.sleep(0.1)
 
@@ -114,8 +114,8 @@ class Maker:
             if self.staff.people[member].zone == "outside":
                 self._invite_guest(room, member)
             else:
-                self.act(room.owner, "InviteMember", room.name, person=member, role="ROLE_MEMBER")
+                self.call_in_room(room.owner, "InviteMember", room.name, person=member, role="ROLE_MEMBER")
         seqs: list[int] = []
         for step in room.steps:
-            of = None if step.of is None else seqs[step.of]
-            seqs.append(self.act(step.by, step.method, room.name, of, **step.body))
+            target = None if step.target is None else seqs[step.target]
+            seqs.append(self.call_in_room(step.sender, step.method, room.name, target, **step.body))

@@ -1,7 +1,7 @@
 """Sample texts other than plain English prose: other languages and scripts, code, tables, long words and links."""
 
 # Short conversations, by language.
-TALKS: dict[str, tuple[tuple[str, ...], ...]] = {
+CONVERSATIONS: dict[str, tuple[tuple[str, ...], ...]] = {
     "de": (
         (
             "Guten Morgen zusammen! Ist der Prüfbericht für die Stadtwerke schon fertig?",
@@ -105,7 +105,7 @@ TAGS = (
 LINES = "The way to the test field:\n\nnorth gate\n    past the old tank\n        second door\n\nRing twice."
 RICH = (CODE, TABLE, MARKDOWN, LOG, LONG_WORD, f"The whole report is here: {LONG_LINK}", MIXED, TAGS, LINES)
 # Close to the maximum length of a message.
-WHOLE_REPORT = "\n\n".join(
+LONGEST_TEXT = "\n\n".join(
     f"{number}. On day {number} of the trial the meter at the north gate counted {4000 + number * 37 % 911} litres, "
     f"and the one at the south gate {3990 + number * 53 % 877}. The difference stays below what the standard allows."
     for number in range(1, 85)
