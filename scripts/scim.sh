@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs two SCIM 2.0 conformance suites against a cluster, with a token created by an operator. Usage: scripts/scim.sh
-# HANSARD
+# Runs two SCIM 2.0 conformance suites against a cluster, with a token created by an operator.
+# Usage: scripts/scim.sh HANSARD
 #
 # Promise directory-is-followed: SCIM 2.0 works with the conformance suites, and as Entra ID and Okta use it.
 set -euo pipefail

@@ -23,7 +23,7 @@ allocated_ports: set[int] = set()
 
 
 def free_port() -> int:
-    """Returns an unused port. It never returns the same port twice, since the earlier process may not have started yet."""
+    """Returns an unused port. No port is returned twice, since the process that got it may not have started yet."""
     while True:
         with socket.socket() as listener:
             listener.bind(("127.0.0.1", 0))

@@ -31,7 +31,7 @@ class Checker:
         self.people, self.rooms = company["people"], company["rooms"]
 
     def history(self, name: str) -> dict[int, Json]:
-        """Returns a room's history as a member sees it, by seq. Checks that events and gaps together cover every seq."""
+        """Returns a room's history as a member sees it, by seq. Checks that events and gaps cover every seq."""
         room, after = self.rooms[name], 0
         events: dict[int, Json] = {}
         reader = next(
