@@ -1,15 +1,15 @@
-//! Every target keeps its law for a bounded number of inputs, the same in every build.
+//! Checks every target's property on a bounded number of inputs, which are the same in every build.
 
 use std::collections::BTreeSet;
 
 use data_encoding::HEXLOWER;
 use hansard_fuzz::{Prepared, Seen, targets};
 
-/// Inputs of each target; those that cost more than others have fewer.
+/// The default number of inputs per target.
 const INPUTS: u64 = 30_000;
 const SEED: u64 = 1;
 
-/// Targets whose readers do much work for one input, and how many inputs they get.
+/// The targets whose checks are expensive, with their smaller numbers of inputs.
 const COSTLY: [(&str, u64); 5] = [
     ("token/jwt", 4_000),
     ("storage/log-segment", 2_000),
@@ -18,17 +18,17 @@ const COSTLY: [(&str, u64); 5] = [
     ("files/containers", 2_000),
 ];
 
-// Promise bad-input-is-refused: Nothing that is sent or found on a disk is misread, costs more than its size warrants,
-// or ends a process.
+// Promise bad-input-is-refused: No input from the network or a disk is misread, costs more than its size warrants, or
+// crashes a process.
 #[test]
-fn every_law_holds() {
+fn every_target_keeps_its_property() {
     let mut failures = Vec::new();
     for target in targets::all() {
         let prepared = Prepared::new(target);
         let inputs = COSTLY.iter().find(|(name, _)| *name == target.name).map_or(INPUTS, |(_, inputs)| *inputs);
         match prepared.run(SEED, 0, |number| number == inputs) {
             Ok(tally) if tally.taken == 0 || tally.taken == tally.inputs => {
-                failures.push(format!("{}: {} of {} are taken: it shows nothing", target.name, tally.taken, inputs));
+                failures.push(format!("{}: {} of {} are accepted, which proves nothing", target.name, tally.taken, inputs));
             }
             Ok(_) => {}
             Err(found) => {
@@ -44,16 +44,16 @@ fn every_law_holds() {
 }
 
 #[test]
-fn every_target_takes_some_of_its_seeds_as_they_are() {
+fn every_target_accepts_an_unmodified_seed_input() {
     for target in targets::all() {
         let prepared = Prepared::new(target);
         let taken = prepared.seeds().iter().filter(|seed| prepared.check(seed) == Ok(Seen::Taken)).count();
-        assert!(taken > 0, "{}: none of {} is taken", target.name, prepared.seeds().len());
+        assert!(taken > 0, "{}: none of {} is accepted", target.name, prepared.seeds().len());
     }
 }
 
 #[test]
-fn an_input_depends_on_seed_target_and_number_alone() {
+fn input_depends_only_on_seed_target_and_number() {
     let [one, other] = [0, 1].map(|at| targets::all()[at]).map(Prepared::new);
     let inputs = |target: &Prepared, seed| (100..200).map(|number| target.input(seed, number)).collect::<Vec<_>>();
     assert_eq!(inputs(&one, 7), inputs(&Prepared::new(one.target), 7));
@@ -62,7 +62,7 @@ fn an_input_depends_on_seed_target_and_number_alone() {
 }
 
 #[test]
-fn names_are_unique() {
+fn target_names_are_unique() {
     let names: BTreeSet<_> = targets::all().iter().map(|target| target.name).collect();
     assert_eq!(names.len(), targets::all().len());
 }

@@ -1,20 +1,21 @@
-//! The fuzzer can fail: readers with known faults are found out within the inputs that every build gives to each target.
+//! Shows that the fuzzer can fail: it finds planted parser bugs within the number of inputs that every build tries per
+//! target.
 
 use hansard_fuzz::{Prepared, Seen, Target, Trouble, Verdict};
 
 const INPUTS: u64 = 20_000;
 const SEED: u64 = 1;
 
-/// What `read` gets wrong is found, and the input that shows it shows it again.
+/// Fuzzes a buggy parser and returns the failure, after checking that the shrunk input reproduces it.
 fn trouble(read: fn(&[u8]) -> Verdict) -> Trouble {
     let prepared = Prepared::new(Target::new("planted", seeds, read));
-    let Err(found) = prepared.run(SEED, 0, |number| number == INPUTS) else { panic!("it was not found") };
-    assert_eq!(prepared.check(&found.input), Err(found.trouble.clone()), "an input says the same again");
-    assert!(found.input.len() < 64, "it is small: {:?}", found.input);
+    let Err(found) = prepared.run(SEED, 0, |number| number == INPUTS) else { panic!("the bug was not found") };
+    assert_eq!(prepared.check(&found.input), Err(found.trouble.clone()), "the input reproduces the failure");
+    assert!(found.input.len() < 64, "the input is shrunk: {:?}", found.input);
     found.trouble
 }
 
-/// Messages as the readers below want them: the length, u32, and so many bytes.
+/// Valid messages for the parsers below: a u32 length, followed by that many bytes.
 fn seeds() -> Vec<Vec<u8>> {
     [&b"hello"[..], b"", b"a longer one, so that lengths differ"].map(message).to_vec()
 }
@@ -29,7 +30,7 @@ fn sound(input: &[u8]) -> Result<Vec<u8>, Seen> {
 }
 
 #[test]
-fn a_sound_reader_passes() {
+fn correct_parser_passes() {
     let read = |input: &[u8]| match sound(input) {
         Ok(text) if message(&text) == input => Ok(Seen::Taken),
         Ok(_) => Err("another form".to_owned()),
@@ -40,7 +41,7 @@ fn a_sound_reader_passes() {
 }
 
 #[test]
-fn a_reader_that_reads_beyond_the_end_is_found() {
+fn out_of_bounds_read_is_detected() {
     let panics = |input: &[u8]| {
         let Some((len, text)) = input.split_first_chunk::<4>() else { return Ok(Seen::Refused) };
         let len = u32::from_be_bytes(*len) as usize;
@@ -50,7 +51,7 @@ fn a_reader_that_reads_beyond_the_end_is_found() {
 }
 
 #[test]
-fn a_reader_that_believes_a_length_is_found() {
+fn allocation_by_untrusted_length_is_detected() {
     let allocates = |input: &[u8]| {
         let Some((len, text)) = input.split_first_chunk::<4>() else { return Ok(Seen::Refused) };
         let mut copy: Vec<u8> = Vec::with_capacity(u32::from_be_bytes(*len) as usize & 0x00ff_ffff);
@@ -61,10 +62,10 @@ fn a_reader_that_believes_a_length_is_found() {
 }
 
 #[test]
-fn a_reader_that_takes_two_forms_is_found() {
+fn accepting_trailing_bytes_is_detected() {
     let lax = |input: &[u8]| {
         let Some((len, text)) = input.split_first_chunk::<4>() else { return Ok(Seen::Refused) };
-        // What follows the message is passed over.
+        // The bug: bytes after the message are ignored.
         match text.get(..u32::from_be_bytes(*len) as usize) {
             Some(text) if message(text) == input => Ok(Seen::Taken),
             Some(_) => Err("another form".to_owned()),
