@@ -1,4 +1,4 @@
-//! Runs this program under callgrind, and reads what it counted.
+//! Runs this program under callgrind, and parses the counts.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +8,7 @@ use anyhow::{Context, Result, bail, ensure};
 use crate::figures::{Figure, Figures};
 use crate::place::Place;
 
-/// The instructions that each workload takes for an operation.
+/// Measures the instructions per operation of each workload.
 pub(crate) fn count() -> Result<Figures> {
     let directory = tempfile::tempdir()?;
     let mut command = Command::new("valgrind");
@@ -21,7 +21,7 @@ pub(crate) fn count() -> Result<Figures> {
     ensure!(said.status.success(), "the workloads failed: {}", String::from_utf8_lossy(&said.stderr));
     let said = String::from_utf8(said.stdout).context("the workloads' names")?;
     let mut lines = said.lines().filter_map(|line| line.split_once('\t'));
-    let Some(("features", features)) = lines.next() else { bail!("the workloads do not say where they ran") };
+    let Some(("features", features)) = lines.next() else { bail!("the workloads did not print the CPU features") };
     let mut figures = Vec::new();
     for ((name, operations), number) in lines.zip(1..) {
         let counted = read_dump(&directory.path().join(format!("out.{number}")))?;
@@ -37,7 +37,7 @@ fn read_dump(path: &Path) -> Result<u64> {
     total(&text).with_context(|| format!("callgrind's {} has no total", path.display()))
 }
 
-/// All instructions of a dump.
+/// Returns the total instruction count of a callgrind dump.
 fn total(text: &str) -> Option<u64> {
     let line = text.lines().find_map(|line| line.strip_prefix("totals:").or(line.strip_prefix("summary:")))?;
     line.split_whitespace().next()?.parse().ok()
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_a_dump() {
+    fn total_is_parsed_from_a_dump() {
         assert_eq!(total("version: 1\nevents: Ir\nsummary: 1234\n\nfn=(1) a\n5 7\n"), Some(1_234));
         assert_eq!(total("fn=(1) a\n5 7\n\ntotals: 99\n"), Some(99));
         assert_eq!(total("version: 1\n"), None);

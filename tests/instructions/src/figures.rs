@@ -1,4 +1,4 @@
-//! The figures of record, and how others compare with them.
+//! Stores instruction counts, and compares them with the baseline.
 
 use std::fmt::{self, Write};
 
@@ -6,35 +6,36 @@ use anyhow::{Context, Result};
 
 use crate::place::Place;
 
-/// So much more is a failure, per cent. Callgrind's counts vary by less than one, with the seeds of hash tables.
+/// A larger increase than this percentage fails the check. Callgrind's counts vary by less than 1%, due to hash table
+/// seeds.
 const MORE: u64 = 5;
-/// So much less is to become the figure of record, per cent: or else it could be lost again unseen.
+/// A decrease of this percentage should become the new baseline, or it could be lost again unnoticed.
 const LESS: u64 = 10;
 
-/// What one workload takes.
+/// The result of one workload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Figure {
     pub(crate) name: String,
-    /// For one operation.
+    /// The instructions per operation.
     pub(crate) instructions: u64,
 }
 
-/// What all take, and where they were counted.
+/// The results of all workloads, and the environment in which they were measured.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Figures {
     pub(crate) place: Place,
     pub(crate) figures: Vec<Figure>,
 }
 
-/// How figures compare with those of record.
+/// The result of a comparison with the baseline.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Same,
-    /// These take less: the figures should follow.
+    /// These workloads have improved, so the baseline should be updated.
     Less(Vec<String>),
-    /// These take more, or are not known.
+    /// These workloads have regressed, or were added or removed.
     More(Vec<String>),
-    /// They were counted elsewhere.
+    /// The baseline is from a different environment.
     Elsewhere {
         known: Place,
         here: Place,
@@ -44,39 +45,39 @@ pub(crate) enum Verdict {
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Verdict::Same => write!(f, "within {MORE} % of the figures of record"),
+            Verdict::Same => write!(f, "within {MORE} % of the baseline"),
             Verdict::Less(names) => {
                 let names = names.join(", ");
-                write!(f, "{names}: {LESS} % less than on record; take that over with `make instructions WRITE=1`")
+                write!(f, "{names}: {LESS} % below the baseline; update it with `make instructions WRITE=1`")
             }
             Verdict::More(names) => {
                 let names = names.join(", ");
                 write!(
                     f,
-                    "FAILED: {names}: {MORE} % more than on record, or another list; find out why, or take it over with \
+                    "FAILED: {names}: {MORE} % above the baseline, or added or removed; find the cause, or update it with \
                      `make instructions WRITE=1` and say why"
                 )
             }
             Verdict::Elsewhere { known, here } => {
-                write!(f, "cannot compare: the figures of record are of [{known}], and this is [{here}]")
+                write!(f, "cannot compare: the baseline is from [{known}], and this is [{here}]")
             }
         }
     }
 }
 
 impl Figures {
-    /// As they stand in the file.
+    /// Formats the figures as in the baseline file.
     pub(crate) fn to_text(&self) -> String {
         let Place { compiler, libc, features } = &self.place;
         let mut text = format!("compiler\t{compiler}\nlibc\t{libc}\nfeatures\t{features}\n");
         for Figure { name, instructions } in &self.figures {
-            // Writing into a string cannot fail.
+            // Writing to a string cannot fail.
             let _ = writeln!(text, "{name}\t{instructions}");
         }
         text
     }
 
-    /// Reads [`Figures::to_text`].
+    /// Parses the output of [`Figures::to_text`].
     pub(crate) fn from_text(text: &str) -> Result<Figures> {
         let mut found = Figures::default();
         for line in text.lines() {
@@ -98,9 +99,9 @@ impl Figures {
         self.figures.iter().find(|figure| figure.name == name).map(|figure| figure.instructions)
     }
 
-    /// Both, line by line.
+    /// Formats a table of these figures and the baseline.
     pub(crate) fn table(&self, known: &Figures) -> String {
-        let mut text = format!("{:<44}{:>14}{:>14}{:>9}\n", "instructions for", "on record", "now", "");
+        let mut text = format!("{:<44}{:>14}{:>14}{:>9}\n", "instructions for", "baseline", "now", "");
         for Figure { name, instructions } in &self.figures {
             let (before, change) = match known.known(name) {
                 Some(before) if before > 0 => {
@@ -114,7 +115,7 @@ impl Figures {
         text
     }
 
-    /// How these compare with those of record.
+    /// Compares these figures with the baseline.
     pub(crate) fn verdict(&self, known: &Figures) -> Verdict {
         if self.place != known.place {
             return Verdict::Elsewhere { known: known.place.clone(), here: self.place.clone() };
@@ -148,14 +149,14 @@ mod tests {
     }
 
     #[test]
-    fn the_file_is_read_as_it_was_written() {
+    fn figures_round_trip_through_text() {
         let some = figures(&[("apply: a send", 1_000), ("b", 7)]);
         assert_eq!(Figures::from_text(&some.to_text()).unwrap(), some);
         assert!(Figures::from_text("a\tmany").is_err() && Figures::from_text("a").is_err());
     }
 
     #[test]
-    fn five_per_cent_more_fail_and_ten_less_are_to_be_taken_over() {
+    fn regression_fails_and_improvement_asks_for_new_baseline() {
         let known = figures(&[("a", 1_000), ("b", 1_000)]);
         let verdict = |a, b| figures(&[("a", a), ("b", b)]).verdict(&known);
         assert_eq!(verdict(1_050, 901), Verdict::Same);
@@ -168,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn figures_from_elsewhere_are_not_compared() {
+    fn figures_from_another_environment_are_not_compared() {
         let known = figures(&[("a", 1_000)]);
         let mut other = figures(&[("a", 9_000)]);
         other.place.features = "avx".into();

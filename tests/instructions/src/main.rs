@@ -1,7 +1,8 @@
-//! How many instructions the hot paths take: fixed workloads under callgrind, compared with the figures in `figures.txt`. No
-//! other work on the machine and no slow hour changes them, so that a few per cent are seen which no timing would show.
+//! Counts the instructions of the hot paths by running fixed workloads under callgrind, and compares them with the
+//! baseline in `figures.txt`. The counts do not depend on the machine's load, so they reveal changes of a few per cent
+//! that timing would miss.
 //!
-//! `hansard-instructions` compares, `hansard-instructions --write` takes over what it finds.
+//! `hansard-instructions` compares, and `hansard-instructions --write` updates the baseline.
 
 mod callgrind;
 mod figures;
@@ -19,15 +20,15 @@ use clap::Parser;
 use figures::{Figures, Verdict};
 
 #[derive(Parser)]
-#[command(about = "Counts the instructions of the hot paths and compares them with figures of record")]
+#[command(about = "Counts the instructions of the hot paths and compares them with a baseline")]
 struct Args {
-    /// Take over what is found as the figures of record.
+    /// Save the measured counts as the new baseline.
     #[arg(long)]
     write: bool,
-    /// The figures of record.
+    /// The baseline file.
     #[arg(long, default_value = "tests/instructions/figures.txt", value_name = "FILE")]
     figures: PathBuf,
-    /// Runs the workloads; what callgrind looks at.
+    /// Run the workloads. Used internally, under callgrind.
     #[arg(long, hide = true)]
     run: bool,
 }
@@ -51,7 +52,7 @@ fn main() -> Result<ExitCode> {
     }
     let text = std::fs::read_to_string(&args.figures)
         .with_context(|| format!("cannot read {}; run it where the repository is", args.figures.display()))?;
-    let known = Figures::from_text(&text).context("the figures of record")?;
+    let known = Figures::from_text(&text).context("parsing the baseline")?;
     print!("{}", found.table(&known));
     let verdict = found.verdict(&known);
     let label = if matches!(verdict, Verdict::Elsewhere { .. }) { "SKIPPED" } else { "instructions" };

@@ -1,10 +1,10 @@
-//! What counts depend on beside our code.
+//! The factors other than our code that instruction counts depend on.
 
 use std::fmt;
 use std::process::Command;
 
-/// The processor's features that libraries choose their code by. Callgrind's processor lacks some of the real one's, such as
-/// SHA-NI: hashes are counted as they are computed without.
+/// Returns the CPU features by which libraries select their code. Callgrind's CPU lacks some of the real features, such
+/// as SHA-NI, so hashes are counted without them.
 pub(crate) fn features() -> String {
     let mut found = Vec::new();
     #[cfg(target_arch = "x86_64")]
@@ -25,17 +25,17 @@ pub(crate) fn features() -> String {
     found.join(" ")
 }
 
-/// Where a count was made.
+/// The environment in which counts were measured.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Place {
     pub(crate) compiler: String,
-    /// Allocation and copies are its.
+    /// The C library, which implements allocation and copying.
     pub(crate) libc: String,
     pub(crate) features: String,
 }
 
 impl Place {
-    /// This machine, with the features that the program saw under callgrind.
+    /// Describes this machine, with the CPU features that the program saw under callgrind.
     pub(crate) fn here(features: &str) -> Place {
         let said = Command::new("getconf").arg("GNU_LIBC_VERSION").output();
         let libc = said.map(|said| String::from_utf8_lossy(&said.stdout).trim().to_owned()).unwrap_or_default();

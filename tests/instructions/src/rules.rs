@@ -1,5 +1,5 @@
-//! What a rule book costs each message. Who may talk to whom is judged once, and then known until something changes: no number of rules and
-//! groups makes a message dearer.
+//! The cost of the policy per message. Who may communicate is decided once and cached until something changes, so the
+//! number of rules and groups does not affect it.
 
 use hansard_dlp::{Finder, Number, Sought};
 use hansard_domain::matching::forms;
@@ -9,12 +9,11 @@ use hansard_policy::brake::{BrakeDecision, Watch};
 use crate::workload::Workload;
 use crate::workloads::{id, repeat, room};
 
-/// Repetitions.
 const TIMES: u64 = 100;
-/// What a bank looks for, and then some.
+/// More patterns and words than a bank would use.
 const PATTERNS: usize = 100;
 const WORDS: usize = 1_000;
-/// Has 200 bytes.
+/// A message of 200 bytes.
 const TEXT: &str = "Good morning all, the meeting about the new office moves to Thursday at 14:30; please bring the \
                     figures of the last quarter, and call me at extension 4471 if you can't come. Thanks, and see you there!";
 
@@ -31,7 +30,7 @@ fn content() -> u64 {
     };
     let mut sought: Vec<Sought> = (0..PATTERNS).map(rule).collect();
     sought.push(Sought { numbers: Number::ALL.to_vec(), ..Sought::default() });
-    let finder = Finder::new(&sought).expect("they can be looked for");
+    let finder = Finder::new(&sought).expect("the rules compile");
     assert!(TEXT.len() == 200 && finder.find(TEXT).is_empty());
     repeat(TIMES, || forms(std::hint::black_box(TEXT)).flat_map(|form| finder.find(&form)).count());
     TIMES

@@ -1,4 +1,4 @@
-//! What is counted, and where counting begins and ends.
+//! Defines a workload, and the functions that mark for callgrind where counting begins and ends.
 
 use std::hint::black_box;
 
@@ -7,23 +7,23 @@ use crate::place;
 /// A fixed piece of work.
 pub(crate) struct Workload {
     pub(crate) name: &'static str,
-    /// Prepares, warms up, calls [`counted`], and tells of how many operations that was.
+    /// Prepares, warms up, calls [`counted`], and returns the number of operations.
     pub(crate) run: fn() -> u64,
 }
 
-/// Callgrind counts what runs in here, and nothing else: it knows this function by its name.
+/// Callgrind counts only the instructions inside this function, which it identifies by name.
 #[inline(never)]
 pub(crate) fn counted(work: &mut dyn FnMut()) {
     black_box(work)();
 }
 
-/// Callgrind writes down what it has counted since the last time, and begins anew.
+/// Callgrind dumps and resets its counts when this function is called. It identifies the function by name.
 #[inline(never)]
 fn written_down(workload: &Workload) {
     black_box(workload.name);
 }
 
-/// Runs all, and says of each how many operations it was.
+/// Runs the workloads, and prints the number of operations of each.
 pub(crate) fn run_all<'a>(workloads: impl Iterator<Item = &'a Workload>) {
     println!("features\t{}", place::features());
     for workload in workloads {

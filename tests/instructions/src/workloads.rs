@@ -1,4 +1,4 @@
-//! The hot paths. Inputs are fixed; none of them depends on a clock or on chance.
+//! The workloads for the hot paths. Their inputs are fixed, and depend on neither clocks nor randomness.
 
 use std::hint::black_box;
 
@@ -15,10 +15,10 @@ use prost::Message;
 
 use crate::workload::{Workload, counted};
 
-/// Commands in a batch, and rooms that they go to in turn.
+/// The number of commands in a batch. They go to the rooms in rotation.
 const COMMANDS: u64 = 64;
 const ROOMS: u64 = 16;
-/// Repetitions of what takes little.
+/// The number of repetitions of a short operation.
 const TIMES: u64 = 100;
 
 pub(crate) const ALL: &[Workload] = &[
@@ -83,14 +83,14 @@ pub(crate) fn room(n: u64) -> RoomId {
     RoomId::from_bytes(id(n % ROOMS + 1))
 }
 
-/// The sends of a batch, from the first batch on.
+/// Returns the batch of sends with this number, counted from 1.
 fn sends(batch: u64) -> Batch {
     let text = text();
     let send = |n| command(batch * COMMANDS + n, Action::SendMessage { room: room(n) }, &text);
     Batch { commands: (0..COMMANDS).map(send).collect() }
 }
 
-/// A shard with rooms, to which so many batches of sends were applied.
+/// Returns a shard with rooms, after applying `batches` batches of sends.
 fn shard(batches: u64) -> (Shard, MemRows) {
     let mut rows = MemRows::default();
     let Ok(mut shard) = Shard::load(ShardId::from_bytes([9; 16]), &rows);
@@ -106,7 +106,7 @@ fn shard(batches: u64) -> (Shard, MemRows) {
     (shard, rows)
 }
 
-/// Does it once uncounted, so that nothing is the first of its kind, and then so many times.
+/// Runs `work` once uncounted to warm up, and then `times` times counted.
 pub(crate) fn repeat<T>(times: u64, mut work: impl FnMut() -> T) {
     black_box(work());
     counted(&mut || {
@@ -142,7 +142,7 @@ fn apply() -> u64 {
     BATCHES * COMMANDS
 }
 
-/// The rows of a table after some batches, and how many operations are in each.
+/// Returns a table's rows after several batches, and the total number of operations in them.
 fn blocks(table: Table, operations: u64) -> (Vec<(Vec<u8>, Bytes)>, u64) {
     const BATCHES: u64 = 8;
     let (_, rows) = shard(BATCHES);
@@ -240,7 +240,7 @@ fn log_record() -> u64 {
 
 const ROOM: &str = "4f0c2a7d9be1463f8a55c0de00112233";
 
-/// A send as the client library writes it.
+/// Returns a send frame as the SDK encodes it.
 fn send_frame() -> Vec<u8> {
     hot::send(&id(1), ROOM, &"x".repeat(200))
 }
@@ -257,7 +257,7 @@ fn frame_decode() -> u64 {
     TIMES
 }
 
-/// What a router reads by the generated code: a send whose ids are not in their canonical form.
+/// Measures the router's fallback to the generated decoder, for a send whose ids are not canonical.
 fn other_frame_decode() -> u64 {
     let send = v1::Send {
         request_id: "0190A5B8C3D47E6F8091A2B3C4D5E6F7".into(),
@@ -301,10 +301,10 @@ fn event_encode() -> u64 {
     TIMES
 }
 
-/// Calls, or entries, of a message of a link.
+/// The number of calls or entries in one link message.
 const LINKED: u64 = 32;
 
-/// Proposals as a router puts them into a message.
+/// Encodes proposals into a link message, as a router does.
 fn calls(content: &[u8]) -> BytesMut {
     let mut message = BytesMut::new();
     for n in 0..LINKED {
@@ -396,7 +396,7 @@ fn feed_decode() -> u64 {
     TIMES / 10 * LINKED
 }
 
-/// What a leader sends to a follower for an entry.
+/// Returns the request in which a leader sends one entry to a follower.
 fn append() -> cluster::ConsensusRequest {
     let append = cluster::Append {
         vote: Some(cluster::Vote { term: 3, node: 1, committed: true }),
