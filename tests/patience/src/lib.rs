@@ -1,12 +1,13 @@
-//! Times that people are promised, as tests ask for them.
+//! Timeouts for tests of time guarantees.
 
 use std::time::Duration;
 
-/// How many times as long something may take beside other tests, on a machine that is busy.
+/// The factor by which a limit is extended on a machine that is busy with other tests.
 const BUSY: u32 = 10;
 
-/// The longest that something may take for which people are promised `promised`: no longer where `TIMES_COUNT` is set, as on a machine that does
-/// nothing else, and ten times as long elsewhere, so that no test fails because the machine is busy.
+/// Returns the time that a test allows for something guaranteed within `promised`. That is exactly `promised` if
+/// `TIMES_COUNT` is set, as on an otherwise idle machine. Elsewhere it is ten times as long, so that a busy machine
+/// does not fail the test.
 pub fn within(promised: Duration) -> Duration {
     if std::env::var_os("TIMES_COUNT").is_some() { promised } else { promised * BUSY }
 }

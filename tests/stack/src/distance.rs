@@ -1,4 +1,4 @@
-//! A transport that holds every byte for as long as it would travel between two sites.
+//! A transport that delays every byte by the latency between two sites.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -15,13 +15,14 @@ use tokio::{
     time::Instant,
 };
 
-/// Bytes in one held piece.
+/// The maximum size of a delayed chunk.
 const PIECE: usize = 16 * 1024;
 
-/// Pieces under way in one direction of a connection: 32 MiB, more than any window that waits for answers.
+/// The maximum number of chunks in flight in one direction of a connection. Their 32 MiB exceed any flow control
+/// window.
 const PIECES: usize = 2_048;
 
-/// Where everybody is, and how far apart.
+/// The site of each address, and the latencies between sites.
 #[derive(Default)]
 pub struct Map {
     sites: Mutex<HashMap<String, &'static str>>,
@@ -30,18 +31,18 @@ pub struct Map {
 }
 
 impl Map {
-    /// A map with these one-way distances, equal in both directions. Sites not named together are next door.
+    /// Creates a map with these symmetric one-way latencies. Pairs that are not listed have no latency.
     pub fn new(distances: &[(&'static str, &'static str, Duration)]) -> Arc<Map> {
         let both = distances.iter().flat_map(|(a, b, d)| [((*a, *b), *d), ((*b, *a), *d)]);
         Arc::new(Map { sites: Mutex::default(), cut: Mutex::default(), distances: both.collect() })
     }
 
-    /// Says at which site an address is.
+    /// Assigns an address to a site.
     pub fn place(&self, address: &str, site: &'static str) {
         self.sites.lock().unwrap().insert(address.to_owned(), site);
     }
 
-    /// From now on nothing gets to or from a site, and nobody is told so.
+    /// Silently blocks all traffic to and from a site from now on.
     pub fn cut(&self, site: &'static str) {
         self.cut.lock().unwrap().insert(site);
     }
@@ -51,7 +52,7 @@ impl Map {
         ends[0] != ends[1] && ends.iter().any(|end| cut.contains(end))
     }
 
-    /// One way between two sites.
+    /// Returns the one-way latency between two sites.
     pub fn distance(&self, from: &'static str, to: &'static str) -> Duration {
         self.distances.get(&(from, to)).copied().unwrap_or_default()
     }
@@ -71,7 +72,7 @@ impl Transport for FromSite {
         Box::pin(async move {
             way.is_open().await;
             let far = connect.await;
-            // The handshake of TCP itself is one round trip, and so is its refusal.
+            // The TCP handshake takes one round trip, and so does a refusal.
             tokio::time::sleep(way.delay() * 2).await;
             let far = far?;
             if way.delay().is_zero() {
@@ -91,7 +92,7 @@ impl Transport for FromSite {
     }
 }
 
-/// Between two sites.
+/// The path between two sites.
 #[derive(Clone)]
 struct Way {
     map: Arc<Map>,
@@ -103,7 +104,7 @@ impl Way {
         self.map.distance(self.ends[0], self.ends[1])
     }
 
-    /// Waits for ever if it is cut.
+    /// Never returns if the path is partitioned.
     async fn is_open(&self) {
         if self.map.is_cut(self.ends) {
             std::future::pending::<()>().await;
@@ -111,7 +112,7 @@ impl Way {
     }
 }
 
-/// Copies one direction, each piece as long after it was read as the way takes; and the end, too.
+/// Copies one direction of a connection, and delays each chunk and the shutdown by the path's latency.
 async fn hold(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin + Send + 'static, way: Way) {
     let delay = way.delay();
     let (held, mut due) = mpsc::channel::<(Instant, Bytes)>(PIECES);

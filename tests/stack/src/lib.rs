@@ -1,4 +1,3 @@
-//! The whole stack in one process: nodes and routers as the binary runs them, on loopback, with a network whose distances
-//! a test can set.
+//! Runs the whole stack in one process: real nodes and routers on loopback, with latencies that a test can set.
 
 pub mod distance;

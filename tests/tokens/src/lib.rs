@@ -1,4 +1,4 @@
-//! An issuer of the tokens that people have in tests.
+//! Issues tokens for test users.
 
 use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -9,21 +9,21 @@ use data_encoding::BASE64URL_NOPAD;
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
 use serde_json::json;
 
-/// Who issues.
+/// The issuer of every token.
 pub const ISSUER: &str = "https://issuer.test";
 /// The audience of every token.
 pub const AUDIENCE: &str = "hansard";
-/// Longer than any run, in seconds: what ends a token is not what is tested here.
+/// The lifetime of a token, in seconds. It is longer than any run, since expiry is not tested here.
 const TTL_S: u64 = 30 * 86_400;
 
-/// Holds the key that signs.
+/// Signs tokens.
 pub struct Issuer {
     key: EncodingKey,
     jwks: String,
 }
 
 impl Issuer {
-    /// An issuer with a key of its own.
+    /// Creates an issuer with a new key.
     pub fn new() -> Result<Self> {
         let pair = Ed25519KeyPair::generate()?;
         let x = BASE64URL_NOPAD.encode(pair.public_key().as_ref());
@@ -32,12 +32,12 @@ impl Issuer {
         Ok(Self { key: EncodingKey::from_ed_der(der.as_ref()), jwks: json!({"keys": [key]}).to_string() })
     }
 
-    /// Writes the key set that routers verify with.
+    /// Writes the key set with which routers verify the tokens.
     pub fn write_jwks(&self, path: &Path) -> Result<()> {
         Ok(std::fs::write(path, &self.jwks)?)
     }
 
-    /// A token for a person.
+    /// Issues a token for a user.
     pub fn token(&self, subject: &str, roles: &[&str]) -> Result<String> {
         let mut header = Header::new(Algorithm::EdDSA);
         header.kid = Some("k1".to_owned());

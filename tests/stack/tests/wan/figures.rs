@@ -1,5 +1,5 @@
-//! How long a message takes in each office until a colleague there reads it, and until its writer has the ack: in a
-//! room that is spread over the sites, and in one at home with and without a copy outside.
+//! Measures in each office how soon a colleague there reads a message, and how soon its sender gets the ack. It
+//! compares a room on a spread shard with a room in its home office, with and without off-site acks.
 
 use std::time::{Duration, Instant};
 
@@ -12,12 +12,12 @@ use hansard_patience::within;
 
 use super::{SITES, World, lead};
 
-/// Messages of each row, one after the other, unless the variable `SENDS` says another number.
+/// The number of sequential messages per table row, unless the variable `SENDS` overrides it.
 const SENDS: usize = 200;
-/// How long replicas may take to be where they belong.
+/// The time allowed for replica placement to settle.
 const MOVED: Duration = Duration::from_secs(300);
 
-/// Two people in one office.
+/// Two users in the same office.
 struct Colleagues {
     site: &'static str,
     writer: Client,
@@ -25,13 +25,13 @@ struct Colleagues {
 }
 
 impl Colleagues {
-    /// Times messages in a room, and prints their row; the p50 until the colleague reads, and until the ack.
+    /// Times messages in a room, and prints a table row. Returns the p50 times until the read and until the ack.
     async fn measure(&self, room: &str, what: &str) -> [Duration; 2] {
         let sends = std::env::var("SENDS").map_or(SENDS, |sends| sends.parse().expect("SENDS is a number"));
         let mut follow = self.reader.follow(room, Start::Now).expect("a follow");
         assert!(matches!(follow.next().await, Some(Item::Followed { .. })));
         let (mut reads, mut acks) = (Vec::new(), Vec::new());
-        // The first one finds the leader, and is not counted.
+        // The first message finds the leader, and is not counted.
         for number in 0..=sends {
             let (text, from) = (format!("{} {number}", self.site), Instant::now());
             let acked = async {
@@ -39,7 +39,7 @@ impl Colleagues {
                 from.elapsed()
             };
             let read = async {
-                while !matches!(follow.next().await.expect("it goes on"), Item::Event(event) if event.text == text) {}
+                while !matches!(follow.next().await.expect("the follow stays open"), Item::Event(event) if event.text == text) {}
                 from.elapsed()
             };
             let (acked, read) = tokio::join!(acked, read);
@@ -57,7 +57,7 @@ impl Colleagues {
         [reads[0], acks[0]]
     }
 
-    /// A room of the two, at this home.
+    /// Creates a room for both users with this home office.
     async fn room(&self, home: &str) -> String {
         let room = self.writer.create_room_at(home, "talk", "", Visibility::Public).await.expect("a room");
         assert_eq!(room.home, home.trim_matches('*'));
@@ -66,12 +66,12 @@ impl Colleagues {
     }
 }
 
-/// Makes each site an office with one shard, and waits until that is led from there.
+/// Makes each site an office with one shard, and waits until each shard is led from its office.
 async fn set_offices([first, second]: &[Client; 2], beyond: bool) {
     for site in SITES {
         let (site, form, alone) = (site.to_owned(), HomeForm::Near.into(), Duration::from_secs(3_600).try_into().ok());
         let office = Office { site, shards: 1, form, alone, ack_at_home: !beyond, ..Default::default() };
-        let act = first.set_office(office).await.expect("asked").act.expect("it waits for a second operator");
+        let act = first.set_office(office).await.expect("the request is accepted").act.expect("it waits for a second operator");
         second.confirm_act(&act.id).await.expect("done");
     }
     let deadline = Instant::now() + MOVED;
@@ -123,7 +123,7 @@ async fn a_colleague_reads_sooner_at_home() {
                 "{what}: a colleague in {site} reads after {read:?}, as if it had left the office"
             );
             let fits = if beyond { ack >= way } else { ack < within(way) };
-            assert!(fits, "{what}: an ack in {site} takes {ack:?}, the way outside {way:?}");
+            assert!(fits, "{what}: an ack in {site} takes {ack:?}, the off-site round trip {way:?}");
         }
     }
     for node in world.nodes {

@@ -1,4 +1,4 @@
-//! Three offices far apart: what an ack costs, and how long nobody is acked when a leader is lost.
+//! Tests with three distant offices: the latency of an ack, and the pause in acks when a leader is lost.
 
 mod figures;
 
@@ -26,17 +26,19 @@ use tokio::{net::TcpStream, task::JoinHandle};
 
 const SITES: [&str; 3] = ["boston", "denver", "bangalore"];
 
-/// What an ack may cost beyond the way of the light: fsyncs, two busy cores.
+/// The time that an ack may take beyond network latency, for fsyncs and two busy cores.
 const SLACK: Duration = Duration::from_millis(20);
 
-/// Sends, or reads, that are timed each way. The quickest is judged: one round trip too many would be in each of them, what else the
-/// machine has to do is not.
+/// The minimum number of timed sends or reads per case. The fastest is checked, because an extra round trip would
+/// affect all of them, but machine load would not.
 const SENDS: usize = 15;
 
-/// The longest that a message may wait when the leader is lost. It does not hang on a tuned timeout. When a process ends, the
-/// two that are left learn it after one round trip of at most 240 ms, and a new leader needs three of 220 ms (would you, do
-/// you, here is my first entry), a message another one and the router's hop: 1.4 s. When a site is cut off, 750 ms of silence
-/// and a turn of 250 ms come instead of the first: 2.2 s. What is left is for two busy cores.
+/// The longest that a message may wait when the leader is lost. It does not depend on a tuned timeout.
+///
+/// If the leader's process exits, the other two nodes notice after one round trip of at most 240 ms. A new leader needs
+/// three round trips of 220 ms (pre-vote, vote, first entry), and a message needs another plus the router's hop: 1.4 s
+/// in total. If the leader's site is partitioned, 750 ms of silence and an election turn of 250 ms replace the first
+/// round trip: 2.2 s in total. The rest allows for two busy cores.
 const LOSS: Duration = Duration::from_secs(3);
 
 struct World {
@@ -55,8 +57,8 @@ fn one_way() -> Arc<Map> {
     Map::new(&[("boston", "denver", ms(20)), ("boston", "bangalore", ms(110)), ("denver", "bangalore", ms(120))])
 }
 
-/// An address that stays free until its node listens there, and while that is down. Each is at a loopback host of its own: a port of
-/// 127.0.0.1 would be given to whoever asks for any meanwhile.
+/// Returns an address that stays free until its node listens there, and while the node is down. Each address has its
+/// own loopback host, because a port of 127.0.0.1 could be assigned to another process meanwhile.
 fn free_address() -> String {
     static GIVEN: AtomicU32 = AtomicU32::new(0);
     let (process, number) = (std::process::id(), GIVEN.fetch_add(1, Ordering::Relaxed));
@@ -65,12 +67,12 @@ fn free_address() -> String {
 }
 
 impl World {
-    /// Three nodes, one in each office, with one shard; a router in Boston and one in Denver.
+    /// Starts one node in each of three offices, with one shard, and routers in Boston and Denver.
     async fn start() -> World {
         World::of(SITES.len(), 2, 1).await
     }
 
-    /// So many nodes and routers, each at the next site.
+    /// Starts the given numbers of nodes and routers, assigned to the sites in rotation.
     async fn of(nodes: usize, routers: usize, shards: usize) -> World {
         let with_routers = &SITES[..routers];
         let map = one_way();
@@ -126,12 +128,12 @@ impl World {
         World { map, nodes, ids, routers, issuer, shards, addresses, dir }
     }
 
-    /// Ends a node's process; the others need not wait until it has tidied up.
+    /// Kills a node. Its cleanup runs in the background.
     fn kill(&mut self, n: usize) -> JoinHandle<()> {
         tokio::spawn(self.nodes.remove(n).kill())
     }
 
-    /// Starts a node again that was killed.
+    /// Restarts a killed node.
     async fn revive(&mut self, n: usize) {
         let node = start_node(n, self.shards, &self.addresses, self.dir.path(), &self.map).await;
         let deadline = Instant::now() + Duration::from_secs(60);
@@ -142,12 +144,12 @@ impl World {
         self.nodes.insert(n, node);
     }
 
-    /// An operator in the office of a router.
+    /// Connects an operator to a router.
     async fn client(&self, router: usize) -> Client {
         self.person(router, "alice", &["operator"]).await
     }
 
-    /// A person in the office of a router. All routers are equally near here, so the SDK is kept from choosing.
+    /// Connects a user to a router. The connector pins the router, because all routers are equally near here.
     async fn person(&self, router: usize, name: &str, roles: &[&str]) -> Client {
         let address = self.routers[router].grpc_addr.to_string();
         let mut config = Config::new([format!("http://{address}")], self.issuer.token(name, roles).expect("a token"));
@@ -167,7 +169,7 @@ impl World {
         self.map.distance(a, b) * 2
     }
 
-    /// From a leader to the nearest other voter: with it, two of three.
+    /// Returns the round trip from a leader to the nearest other voter, which completes a quorum.
     fn nearest_quorum(&self, leader: &'static str) -> Duration {
         SITES.into_iter().filter(|site| *site != leader).map(|site| self.round_trip(leader, site)).min().unwrap()
     }
@@ -189,7 +191,7 @@ async fn start_node(n: usize, shards: usize, addresses: &[String], dir: &Path, m
     hansard_node::run(config, hansard_node::Seams { transport, clock, entropy, open: None }).await.expect("a node")
 }
 
-/// The name of the shard without a home, and who leads it.
+/// Returns the name and leader of the shard without a home office.
 async fn shard_and_leader(operator: &Client) -> Option<(String, u64)> {
     let status: GetClusterStatusResponse = operator.cluster_status().await.expect("a status");
     let shard =
@@ -197,12 +199,12 @@ async fn shard_and_leader(operator: &Client) -> Option<(String, u64)> {
     Some((shard.name, shard.leader))
 }
 
-/// Orders that a node leads the shard, and waits until it does and the client's router knows it. The order is given even if the node
-/// leads already: an earlier order would take the shard away again.
+/// Makes a node the shard's leader, and waits until the client's router knows that. The transfer is requested even if
+/// the node already leads, because an earlier request could otherwise move the leadership away.
 async fn lead(operator: &Client, room: &str, node: u64) {
     let deadline = Instant::now() + within(Duration::from_secs(60));
     loop {
-        // A hand-over may be refused while the cluster settles, or be undone by one that the earlier order has set off.
+        // A transfer may be refused while the cluster settles, or be undone by one that an earlier request started.
         if let Some((shard, _)) = shard_and_leader(operator).await
             && operator.transfer_leader(&shard, node).await.is_ok()
         {
@@ -216,7 +218,8 @@ async fn lead(operator: &Client, room: &str, node: u64) {
     }
 }
 
-/// Times a call, quickest first. A busy machine delays most tries, so they go on until one is `quick` or patience ends.
+/// Times a call repeatedly, and returns the sorted times. A busy machine delays most attempts, so they continue until
+/// one is within `quick` or the time runs out.
 async fn time_until_quick(quick: Duration, call: impl AsyncFn()) -> Vec<Duration> {
     let deadline = Instant::now() + within(Duration::from_secs(6));
     let mut times = Vec::new();
@@ -229,10 +232,10 @@ async fn time_until_quick(quick: Duration, call: impl AsyncFn()) -> Vec<Duration
     times
 }
 
-// Promise acks-are-quick: Over three distant sites, an ack costs the way to the nearest quorum, the router's hops, and
-// at most 20 ms.
+// Promise acks-are-quick: Over three distant sites, an ack takes the round trip to the nearest quorum, the router's
+// hops, and at most 20 ms more.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_ack_costs_the_way_to_the_nearest_quorum_and_no_more() {
+async fn ack_takes_one_round_trip_to_nearest_quorum() {
     let world = World::start().await;
     let clients = [world.client(0).await, world.client(1).await];
     let room = clients[0].create_room("far and near", "", Visibility::Private).await.expect("a room").id;
@@ -247,12 +250,12 @@ async fn an_ack_costs_the_way_to_the_nearest_quorum_and_no_more() {
             .await;
             let quickest = times[0];
             println!(
-                "leader in {leader}, person in {office}: {quickest:?}, p50 {:?}, the way takes {way:?}",
+                "leader in {leader}, person in {office}: {quickest:?}, p50 {:?}, the network latency is {way:?}",
                 times[times.len() / 2]
             );
             assert!(
                 quickest <= way + SLACK,
-                "{times:?} from {office} with the leader in {leader}; the way takes {way:?}"
+                "{times:?} from {office} with the leader in {leader}; the network latency is {way:?}"
             );
             assert!(quickest >= way, "{quickest:?} is faster than light: the test measures nothing");
         }
@@ -262,10 +265,10 @@ async fn an_ack_costs_the_way_to_the_nearest_quorum_and_no_more() {
     }
 }
 
-// Promise reads-are-fresh: A page that may be a little old is read at the reader's own site, is no older than was
-// allowed, and says how old it is.
+// Promise reads-are-fresh: A page that may be slightly stale is read at the reader's own site, is no older than
+// allowed, and reports its age.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_that_may_be_a_little_old_is_read_at_the_own_site() {
+async fn stale_read_is_served_at_the_readers_site() {
     let world = World::start().await;
     let (boston, denver) = (world.client(0).await, world.client(1).await);
     let room = boston.create_room("far and near", "", Visibility::Private).await.expect("a room").id;
@@ -278,7 +281,7 @@ async fn a_page_that_may_be_a_little_old_is_read_at_the_own_site() {
         let (newest_took, way) = (from.elapsed(), world.nearest_quorum(leader) + world.round_trip("boston", leader));
         assert_eq!((newest.head_seq, newest.staleness), (sent, None));
         assert!(newest_took >= way, "{newest_took:?} is faster than light: the test measures nothing");
-        // Who asks first waits for the leader; from then on the site knows. It may still be a little behind.
+        // The first read waits for the leader, and later reads are local. They may still lag slightly.
         let asked = Instant::now();
         let mut page = boston.history_within(old, &room, 0, 0, 0).await.expect("a page");
         while page.head_seq < sent && asked.elapsed() < old {
@@ -299,7 +302,7 @@ async fn a_page_that_may_be_a_little_old_is_read_at_the_own_site() {
         );
         assert!(times[0] <= SLACK, "{times:?} with the leader in {leader}");
     }
-    // No replica near is so young: the leader answers.
+    // No nearby replica is that fresh, so the leader responds.
     let sent = denver.create_room("another", "", Visibility::Private).await.expect("a room");
     let page = denver.history_within(Duration::from_millis(1), &sent.id, 0, 0, 0).await.expect("the leader's page");
     assert_eq!(page.head_seq, 1);
@@ -308,7 +311,7 @@ async fn a_page_that_may_be_a_little_old_is_read_at_the_own_site() {
     }
 }
 
-/// Sends a message from the first office, and says how long its ack took.
+/// Sends a message from the first office, and checks how long its ack takes.
 async fn time_a_send(world: &World, client: &Client, room: &str, what: &str) {
     let from = Instant::now();
     client.send(room, "is anybody there?").await.expect("committed, if late");
@@ -319,10 +322,10 @@ async fn time_a_send(world: &World, client: &Client, room: &str, what: &str) {
     assert!(took <= within(LOSS), "{what}: acked after {took:?}");
 }
 
-// Promise fast-failover: Over three distant sites, the loss of a leader, or of its site, holds up no message for more
-// than 3 s.
+// Promise fast-failover: Over three distant sites, the loss of a leader or of its site delays no message by more than 3
+// s.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_loss_of_a_leader_holds_nobody_up_for_more_than_three_seconds() {
+async fn leader_loss_delays_acks_at_most_three_seconds() {
     let mut world = World::start().await;
     let client = world.client(0).await;
     let room = client.create_room("far and near", "", Visibility::Private).await.expect("a room").id;
@@ -330,12 +333,12 @@ async fn the_loss_of_a_leader_holds_nobody_up_for_more_than_three_seconds() {
         lead(&client, &room, world.ids[n]).await;
         let gone = world.kill(n);
         time_a_send(&world, &client, &room, &format!("the leader in {} is killed", SITES[n])).await;
-        gone.await.expect("it has tidied up");
+        gone.await.expect("the killed node has cleaned up");
         world.revive(n).await;
     }
     lead(&client, &room, world.ids[1]).await;
     world.map.cut("denver");
-    time_a_send(&world, &client, &room, "the leader's site, Denver, is cut off").await;
+    time_a_send(&world, &client, &room, "the leader's site, Denver, is partitioned").await;
     for node in world.nodes {
         node.kill().await;
     }
