@@ -1,4 +1,4 @@
-//! Lets the process's own `getrandom` and `clock_gettime` be found by libraries that look them up by name.
+//! Exports the process's own `getrandom` and `clock_gettime`, for libraries that look them up dynamically.
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");

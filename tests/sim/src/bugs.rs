@@ -1,4 +1,4 @@
-//! Planted bugs: each is hunted with one seed after the other until an invariant catches it.
+//! Activates each planted bug, and runs one seed after another until an invariant detects it.
 
 use std::{
     collections::BTreeSet,
@@ -15,10 +15,10 @@ use hansard_domain::bug::{self, Bug};
 
 use crate::{offices::FIRST_SEED, told::violations};
 
-/// How many seeds a bug may take to be caught: the rarest is in one of some twenty.
+/// The maximum number of seeds per bug. The rarest bug shows in about one seed in twenty.
 pub(crate) const SEEDS: u64 = 100;
 
-/// Bugs that the simulation may miss, as something else stands behind what they break; and the suite that catches them.
+/// The bugs that the simulation may miss because another safeguard masks them, with the test that detects each.
 const ELSEWHERE: [(Bug, &str); 6] = [
     (Bug::DamageCutsLog, "storage/tests/damage.rs: the state knows what the log held"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs: chunks that are here are those that were sent"),
@@ -28,14 +28,14 @@ const ELSEWHERE: [(Bug, &str); 6] = [
     (Bug::RetiredStillHeard, "node/tests/cluster/lives.rs: a decommissioned node is not heard"),
 ];
 
-/// Those of them that no seed can meet: a run has no files, and is over before the log has waited for a copy.
+/// The bugs that no seed can trigger: a run has no files, and ends before the log has waited for a copy.
 const OUT_OF_REACH: [Bug; 2] = [Bug::LogLeavesCopy, Bug::NoteDeletesFile];
 
-/// Bugs that only show under faults which the product finds out within stated limits. A seed may pass these without any bug, so it has
-/// caught one only if it has nothing to say without it.
+/// The bugs that show only under faults that the product detects within documented limits. A seed may exceed those
+/// limits without any bug, so it counts only if it passes when the bug is off.
 const WITHIN_LIMITS: [Bug; 2] = [Bug::OlderCopyLetIn, Bug::WrongClockStamps];
 
-/// Bugs that only the seeds of offices can meet.
+/// The bugs that only the office simulation can trigger.
 const OF_OFFICES: [Bug; 15] = [
     Bug::AckNotBeyond,
     Bug::RepeatNotBeyond,
@@ -54,7 +54,7 @@ const OF_OFFICES: [Bug; 15] = [
     Bug::StrictIgnored,
 ];
 
-/// Plants a bug in this process.
+/// Activates a bug in this process.
 pub(crate) fn plant(name: &str) -> Result<()> {
     let known = || Bug::ALL.iter().map(|bug| bug.name()).collect::<Vec<_>>().join(", ");
     let found = Bug::ALL.iter().find(|bug| bug.name() == name);
@@ -62,15 +62,16 @@ pub(crate) fn plant(name: &str) -> Result<()> {
     Ok(())
 }
 
-/// How a bug was caught.
+/// The first seed that detected a bug.
 struct Caught {
     seed: u64,
-    /// Seeds that it took.
+    /// The number of seeds tried.
     tries: u64,
     invariants: String,
 }
 
-/// Hunts every bug, and prints who caught it; true if all were caught that are not left to another suite.
+/// Searches for every bug, and prints the invariants that detected it. Returns whether all were detected, except those
+/// left to other tests.
 pub(crate) fn hunt_all(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
     let (next, rows) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
     thread::scope(|scope| {
@@ -123,7 +124,8 @@ fn hunt(bug: Bug, first: u64, seeds: u64) -> Result<Option<Caught>> {
     Ok(None)
 }
 
-/// The invariants that a seed violates with a bug, or with none, as it tells. One that fails and tells of none has caught nothing.
+/// Returns the invariants that a seed violates with or without a bug. A run that fails without reporting a violation
+/// has detected nothing.
 fn violated(bug: Option<Bug>, seed: u64, limits: bool) -> Result<Option<String>> {
     let own = std::env::current_exe().context("finding this program")?;
     let mut run = Command::new(own);

@@ -1,4 +1,4 @@
-//! Wall clocks of hosts: the simulation's time, each with an error of its own that grows and jumps.
+//! The hosts' wall clocks: simulated time, plus an error per host that drifts and jumps.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 
@@ -13,12 +13,12 @@ pub(crate) struct HostClock {
 }
 
 impl HostClock {
-    /// A clock that is off by so many microseconds, and by so many more in each second.
+    /// Creates a clock with an offset in microseconds, and a drift in microseconds per second.
     pub(crate) fn new((offset_us, drift_ppm): (i64, i64)) -> Self {
         Self { offset_us: AtomicI64::new(offset_us), drift_ppm }
     }
 
-    /// Sets the clock forward, or back.
+    /// Moves the clock forward or back.
     pub(crate) fn jump(&self, by_us: i64) {
         self.offset_us.fetch_add(by_us, Ordering::Relaxed);
     }

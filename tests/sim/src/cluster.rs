@@ -1,4 +1,4 @@
-//! The hosts: nodes on simulated disks, and routers.
+//! Creates the simulated hosts: nodes on simulated disks, and routers.
 
 use std::{
     path::{Path, PathBuf},
@@ -19,7 +19,7 @@ use crate::{
     tokens, trace,
 };
 
-/// Adds the nodes and routers. Those nodes that do not found the cluster are not switched on.
+/// Adds the nodes and routers. Only the initial nodes are switched on.
 pub(crate) fn build(sim: &mut Sim<'_>, plan: &Plan, jwks: &Path, findings: &Findings) -> Vec<Machine> {
     let size = plan.size;
     let machines: Vec<Machine> = (0..size.nodes).map(|index| Machine::new(index, plan, findings)).collect();

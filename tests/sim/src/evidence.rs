@@ -1,4 +1,4 @@
-//! What the nodes hold once all is over: of each shard the replicas that placement names.
+//! Reads the data at the end of a run, from the replicas that placement assigns to each shard.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,108 +17,101 @@ use hansard_domain::{
 use hansard_node::raft::voters_of;
 use hansard_storage::{ShardRows, Store};
 
-/// A replica, in short.
+/// A summary of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Head {
-    /// Entries of its record.
+    /// The number of entries in its audit log.
     pub(crate) size: u64,
-    /// The root of its record's tree.
+    /// The Merkle root of its audit log.
     pub(crate) root: [u8; 32],
-    /// The last applied entry of its log.
+    /// The term and index of the last applied log entry.
     pub(crate) applied: (u64, u64),
-    /// Whose votes count there: two sets while a change of the voters stands half way.
+    /// The voter sets. There are two during a membership change.
     pub(crate) voters: Vec<BTreeSet<u64>>,
 }
 
-/// A replica.
 #[derive(Debug)]
 pub(crate) struct Replica {
-    /// The machine it is on.
+    /// The index of its machine.
     pub(crate) node: usize,
-    /// In short.
     pub(crate) head: Head,
     /// A hash over all rows of all tables.
     pub(crate) rows: u64,
 }
 
-/// An entry of a room, as it was said.
+/// A decoded entry of a room.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Stored {
-    /// Its place in the room.
     pub(crate) seq: u64,
-    /// What happened.
     pub(crate) kind: Kind,
-    /// Who did it, and whom it is about.
+    /// The user who made the entry.
     pub(crate) actor: String,
-    /// Whom it is about.
+    /// The user that the entry is about.
     pub(crate) person: Option<String>,
-    /// When, microseconds since 1970.
+    /// Microseconds since 1970.
     pub(crate) time_us: i64,
-    /// The intent.
+    /// The request id.
     pub(crate) request: String,
-    /// The seq that it is about.
+    /// The seq that the entry refers to.
     pub(crate) target: Option<u64>,
     /// The text, or the reason.
     pub(crate) text: String,
-    /// Whether it may be shown still.
+    /// Whether the text is hidden from members.
     pub(crate) redacted: bool,
-    /// The feature level that it was proposed at.
+    /// The feature level at which it was proposed.
     pub(crate) level: u64,
-    /// It was recovered from a lost office's disks.
+    /// Whether it was recovered from a lost office's disks.
     pub(crate) recovered: bool,
 }
 
 impl Stored {
-    /// Whether this request made it, directly or by a replay.
+    /// Whether this request created the entry, directly or through a replay.
     pub(crate) fn is_made_by(&self, request: &str) -> bool {
         let replayed = || request.parse().map(|id: hansard_domain::RequestId| id.for_replay().to_string());
         self.request == request || (self.recovered && replayed().is_ok_and(|id| id == self.request))
     }
 }
 
-/// A room.
 #[derive(Debug, Default)]
 pub(crate) struct Room {
-    /// The shard that has it.
     pub(crate) shard: Option<ShardId>,
-    /// Its entries in the order of their keys.
+    /// The entries, in key order.
     pub(crate) entries: Vec<Stored>,
-    /// What each person may see.
+    /// The seqs that each user may see.
     pub(crate) sight: BTreeMap<String, Vec<Interval>>,
-    /// How many replies each person is told that a message has.
+    /// The reply count that is reported for a thread, by user and root seq.
     pub(crate) replies: BTreeMap<(String, u64), u64>,
 }
 
-/// A shard's record.
+/// A shard's audit log.
 #[derive(Debug)]
 pub(crate) struct Record {
-    /// The root that its leaves give.
+    /// The Merkle root, recomputed from the leaves.
     pub(crate) root: [u8; 32],
-    /// Times of its entries, in their order.
+    /// The times of its entries, in order.
     pub(crate) times: Vec<i64>,
 }
 
-/// All that the invariants look at. Placement is that of the newest view; rooms and records are those of the furthest replica of each shard.
+/// The data that the invariants check. Placement comes from the newest view, and rooms and audit logs from each shard's
+/// most advanced replica.
 #[derive(Debug, Default)]
 pub(crate) struct Evidence {
-    /// Replicas.
     pub(crate) replicas: BTreeMap<ShardId, Vec<Replica>>,
-    /// Voters, as placement names them.
+    /// Each shard's voters according to placement.
     pub(crate) voters: BTreeMap<ShardId, BTreeSet<u64>>,
-    /// Records.
     pub(crate) records: BTreeMap<ShardId, Record>,
-    /// Rooms by their ids.
+    /// Rooms by id.
     pub(crate) rooms: BTreeMap<String, Room>,
 }
 
-/// The newest view of the cluster among these stores.
+/// Returns the newest view of the cluster among these stores.
 pub(crate) fn view<'a>(stores: impl IntoIterator<Item = &'a (usize, Store)>) -> Option<MetaView> {
     let view = |store: &Store| Some(Meta::load(&store.shard(ShardId::META).ok()?.rows()).ok()?.view().clone());
     let held = stores.into_iter().filter(|(_, store)| store.shards().contains(&ShardId::META));
     held.filter_map(|(_, store)| view(store)).filter(|view| view.cluster.is_some()).max_by_key(|view| view.revision)
 }
 
-/// The replicas that placement names, as far as they are up.
+/// Returns the replicas that placement assigns and that are running.
 fn placed<'a>(view: &MetaView, stores: &'a [(usize, Store)]) -> BTreeMap<ShardId, Vec<(usize, &'a Store)>> {
     let of = |id: &u64| stores.iter().find(|(_, store)| store.identity().node == *id);
     let replicas = |place: &ShardPlace| {
@@ -131,7 +124,7 @@ fn voters_placed(view: &MetaView, id: ShardId) -> BTreeSet<u64> {
     view.place(id).map(|place| place.voters.iter().copied().collect()).unwrap_or_default()
 }
 
-/// Whether every shard has all its replicas up, enough of them, all of them equal, and the voters that placement names.
+/// Whether every shard has enough voters, all its replicas are running and equal, and its voters match placement.
 pub(crate) fn is_settled(stores: &[(usize, Store)]) -> Result<bool> {
     let Some(view) = view(stores) else { return Ok(false) };
     for (id, up) in placed(&view, stores) {
@@ -163,7 +156,7 @@ fn head(id: ShardId, store: &Store) -> Result<Head> {
 }
 
 impl Evidence {
-    /// Reads it all.
+    /// Reads the evidence from the running nodes' stores.
     pub(crate) fn read(stores: &[(usize, Store)], people: &[String]) -> Result<Self> {
         let view = view(stores).context("no node knows the cluster")?;
         let mut evidence = Self::default();
@@ -174,7 +167,7 @@ impl Evidence {
                 let replica = Replica { node: *node, head: head(id, store)?, rows };
                 evidence.replicas.entry(id).or_default().push(replica);
             }
-            // In a cluster that is stuck, a replica that is behind would make what was acked look lost.
+            // In a stuck cluster, a lagging replica would make acked entries look lost.
             let replicas = evidence.replicas.get(&id).into_iter().flatten().zip(&placed);
             let Some((_, (_, furthest))) = replicas.max_by_key(|(replica, _)| replica.head.applied) else { continue };
             let rows = furthest.shard(id)?.rows();
@@ -215,27 +208,27 @@ impl Evidence {
         Ok(())
     }
 
-    /// Where a request's effects are: rooms and entries.
+    /// Returns the room and entry of each effect of a request.
     pub(crate) fn places<'a>(&'a self, request: &'a str) -> Vec<(&'a str, &'a Stored)> {
         let entries =
             self.rooms.iter().flat_map(|(room, held)| held.entries.iter().map(move |entry| (&room[..], entry)));
         entries.filter(|(_, entry)| entry.request == request).collect()
     }
 
-    /// An entry, by its place.
+    /// Returns the entry at a room's seq.
     pub(crate) fn entry(&self, room: &str, seq: u64) -> Option<&Stored> {
         self.rooms.get(room)?.entries.iter().find(|entry| entry.seq == seq)
     }
 }
 
 impl Room {
-    /// Whether a person may see this seq, once all is over.
+    /// Whether a user may see this seq at the end of the run.
     pub(crate) fn sees(&self, person: &str, seq: u64) -> bool {
         let intervals = self.sight.get(person).map(Vec::as_slice).unwrap_or_default();
         intervals.iter().any(|sight| sight.from <= seq && sight.to.is_none_or(|to| seq <= to))
     }
 
-    /// Whether a person came in more than once: what was hidden meanwhile may be seen now.
+    /// Whether a user entered more than once, so that entries that were hidden in between may now be visible.
     pub(crate) fn came_back(&self, person: &str) -> bool {
         let entered = |entry: &&Stored| {
             let subject = entry.person.as_deref().unwrap_or(&entry.actor);
@@ -276,7 +269,7 @@ fn read_record(id: ShardId, rows: &ShardRows) -> Result<Record> {
 
 type Row = (Vec<u8>, Vec<u8>);
 
-/// All rows of a table.
+/// Returns all rows of a table.
 pub(crate) fn scan(rows: &ShardRows, table: Table) -> Result<Vec<Row>> {
     let mut found = Vec::new();
     rows.scan(table, &[], &[0xff; 64], false, &mut |key, value| {

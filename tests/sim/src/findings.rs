@@ -1,4 +1,4 @@
-//! What was seen to be wrong while the simulation ran, and panics.
+//! Collects the violations and panics that occur during a simulation.
 
 use std::{
     collections::BTreeSet,
@@ -8,12 +8,12 @@ use std::{
 
 use crate::trace::{self, note};
 
-/// A panic: the host that it ended, and what it said.
+/// A panic's host and message.
 pub(crate) type Panic = (String, String);
 
 static PANICS: Mutex<Vec<Panic>> = Mutex::new(Vec::new());
 
-/// Violations, each once. Clones share them.
+/// A set of violations, shared between clones.
 #[derive(Clone, Default)]
 pub(crate) struct Findings(Arc<Mutex<BTreeSet<String>>>);
 
@@ -22,7 +22,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Findings {
-    /// Notes a violation of an invariant.
+    /// Records a violation of an invariant.
     pub(crate) fn add(&self, invariant: &str, what: &str) {
         let finding = format!("{invariant}: {what}");
         if lock(&self.0).insert(finding.clone()) {
@@ -30,14 +30,13 @@ impl Findings {
         }
     }
 
-    /// All of them.
     pub(crate) fn all(&self) -> Vec<String> {
         lock(&self.0).iter().cloned().collect()
     }
 }
 
-/// From now on panics are noted with their host: in production each ends its process. One that comes while another unwinds
-/// ends this process, too, so each is printed.
+/// Installs a hook that records each panic with its host, since in production a panic ends the process. Each is also
+/// printed, because a panic during unwinding aborts the simulator.
 pub(crate) fn watch_panics() {
     panic::set_hook(Box::new(|info| {
         let place = info.location().map(ToString::to_string).unwrap_or_default();
@@ -48,7 +47,7 @@ pub(crate) fn watch_panics() {
     }));
 }
 
-/// Panics since the last call.
+/// Returns the panics since the last call.
 pub(crate) fn take_panics() -> Vec<Panic> {
     std::mem::take(&mut *lock(&PANICS))
 }

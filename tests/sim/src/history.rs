@@ -1,4 +1,4 @@
-//! What the clients did and saw, and when.
+//! Records the clients' operations and observations, with their times.
 
 use std::{
     cell::RefCell,
@@ -9,61 +9,55 @@ use std::{
 
 use hansard_client::v1::Event;
 
-/// What became of a deed, as its client knows it.
+/// The outcome of an operation, as its client knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
     /// Committed with this seq.
     Acked(u64),
-    /// Not done, and never will be: the reason.
+    /// Definitely not committed. Holds the error reason.
     Refused(String),
-    /// Given up.
+    /// The client gave up.
     Unknown,
 }
 
-/// What is done in a room.
+/// An operation in a room.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Deed {
-    /// A message.
     Send,
-    /// A reply to a message that is none itself.
+    /// Replies to the top-level message with this seq.
     Reply(u64),
-    /// A new text for an own message.
+    /// Edits the client's own message with this seq.
     Edit(u64),
-    /// A message is hidden.
+    /// Hides the message with this seq.
     Redact(u64),
-    /// Going in.
     Join,
-    /// Going out.
     Leave,
-    /// Letting a client in.
+    /// Invites the client with this index.
     Invite(usize),
-    /// Putting a client out.
+    /// Removes the client with this index.
     Remove(usize),
 }
 
-/// A deed under way or done.
+/// An operation that is in progress or complete.
 #[derive(Clone, Debug)]
 pub(crate) struct Done {
-    /// The client.
+    /// The client's index.
     pub(crate) client: usize,
-    /// Its request id, 32 hexadecimal digits.
+    /// The request id, as 32 hexadecimal digits.
     pub(crate) request: String,
-    /// The room.
     pub(crate) room: String,
-    /// What.
     pub(crate) deed: Deed,
-    /// What is said; no two messages say the same.
+    /// The text, which is unique per message.
     pub(crate) text: String,
-    /// The id is that of another deed, the one with this number.
+    /// The index of the earlier operation whose request id this one reuses.
     pub(crate) reuses: Option<usize>,
-    /// When it was begun.
     pub(crate) begun: Duration,
-    /// When its client learned the outcome, and which; `None`: it is still under way.
+    /// The outcome and the time at which the client learned it, or `None` while the operation is in progress.
     pub(crate) ended: Option<(Duration, Outcome)>,
 }
 
 impl Done {
-    /// The seq of a deed that was acked.
+    /// Returns the seq, if the operation was acked.
     pub(crate) fn acked(&self) -> Option<u64> {
         match self.ended {
             Some((_, Outcome::Acked(seq))) => Some(seq),
@@ -71,7 +65,7 @@ impl Done {
         }
     }
 
-    /// When its ack came, if it was acked before `at`.
+    /// Returns the seq, if the operation was acked before `at`.
     pub(crate) fn acked_before(&self, at: Duration) -> Option<u64> {
         self.acked().filter(|_| self.ended.as_ref().is_some_and(|(ended, _)| *ended < at))
     }
@@ -80,7 +74,6 @@ impl Done {
 /// An event as a client saw it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Shown {
-    /// Its place in the room.
     pub(crate) seq: u64,
     /// The kind's name.
     pub(crate) kind: String,
@@ -95,19 +88,18 @@ impl From<Event> for Shown {
     }
 }
 
-/// What a follower was handed out.
+/// An item that a follower received.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Seen {
-    /// An event.
     Event(Shown),
-    /// Seqs that the person may not see.
+    /// A range of seqs that the user may not see.
     Gap(u64, u64),
-    /// Seqs that should have come, and did not.
+    /// A range of seqs that should have arrived, but did not.
     Hole(u64, u64),
 }
 
 impl Seen {
-    /// The seqs that it is about.
+    /// Returns the first and last seq that the item covers.
     pub(crate) fn span(&self) -> (u64, u64) {
         match self {
             Self::Event(shown) => (shown.seq, shown.seq),
@@ -119,46 +111,44 @@ impl Seen {
 /// A page of history that was read.
 #[derive(Clone, Debug)]
 pub(crate) struct Paged {
-    /// Who read it.
+    /// The reader's client index.
     pub(crate) client: usize,
-    /// The room.
     pub(crate) room: String,
-    /// When it was asked for.
+    /// When the page was requested.
     pub(crate) begun: Duration,
     /// The seqs that it covers, if any.
     pub(crate) span: Option<(u64, u64)>,
     /// The room's newest seq.
     pub(crate) head: u64,
-    /// Events and gaps, ascending.
+    /// Events and gaps, in ascending order.
     pub(crate) items: Vec<Seen>,
 }
 
-/// All clients' histories. One thread, so clones share it.
+/// The histories of all clients, shared between clones on the simulation's single thread.
 #[derive(Clone, Default)]
 pub(crate) struct History {
     inner: Rc<RefCell<Inner>>,
 }
 
-/// See [`History`].
+/// The data of a [`History`].
 #[derive(Default)]
 pub(crate) struct Inner {
-    /// People's ids by client.
+    /// User ids by client index.
     pub(crate) people: BTreeMap<usize, String>,
-    /// Rooms by the number of their creator.
+    /// Room ids by their creator's client index.
     pub(crate) rooms: BTreeMap<usize, String>,
-    /// Clients that are in the rooms, as far as they are to be at the beginning.
+    /// The number of clients that have entered their initial rooms.
     pub(crate) entered: usize,
-    /// Deeds, in the order in which they were begun.
+    /// The operations, in the order in which they began.
     pub(crate) done: Vec<Done>,
-    /// Pages that were read.
     pub(crate) pages: Vec<Paged>,
-    /// (client, room) -> what its follows handed out and when, one after the other: each goes on where the last one ended.
+    /// The items received and their times, by client and room. Each follow resumes where the previous one ended.
     pub(crate) seen: BTreeMap<(usize, String), Vec<(Duration, Seen)>>,
-    /// Clients that have done all.
+    /// The clients that have finished their operations.
     pub(crate) clients_done: BTreeSet<usize>,
-    /// Room -> its last seq, once nothing is under way any more: followers may stop there.
+    /// The last seq of each room, set once no operation is in progress. Followers stop there.
     pub(crate) heads: Option<BTreeMap<String, u64>>,
-    /// By how much the clocks of all nodes have leapt together, microseconds.
+    /// How far the clocks of all nodes have jumped together, in microseconds.
     pub(crate) leapt_us: i64,
     /// What the users of the group conversation did.
     pub(crate) features: crate::features::Features,
@@ -166,18 +156,18 @@ pub(crate) struct Inner {
     pub(crate) erasures: crate::features::erasure::Erasures,
 }
 
-/// The simulation's time.
+/// Returns the simulated time.
 pub(crate) fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_default()
 }
 
 impl History {
-    /// Reads or changes it. Not across an await.
+    /// Accesses the data. The borrow cannot be held across an await.
     pub(crate) fn with<T>(&self, f: impl FnOnce(&mut Inner) -> T) -> T {
         f(&mut self.inner.borrow_mut())
     }
 
-    /// Notes the begin of a deed; returns its number.
+    /// Records the start of an operation, and returns its index.
     pub(crate) fn begin(&self, done: Done) -> usize {
         self.with(|inner| {
             inner.done.push(done);
@@ -185,12 +175,12 @@ impl History {
         })
     }
 
-    /// Notes a deed's outcome.
+    /// Records the outcome of an operation.
     pub(crate) fn end(&self, at: usize, outcome: Outcome) {
         self.with(|inner| inner.done[at].ended = Some((now(), outcome)));
     }
 
-    /// The last seq that a client has seen in a room.
+    /// Returns the last seq that a client has received in a room.
     pub(crate) fn cursor(&self, client: usize, room: &str) -> u64 {
         let last = |seen: &Vec<(Duration, Seen)>| seen.last().map(|(_, seen)| seen.span().1);
         self.with(|inner| inner.seen.get(&(client, room.to_owned())).and_then(last).unwrap_or(0))

@@ -1,4 +1,4 @@
-//! Keeps machines running, as an orchestrator does: starts processes that ended, and replaces those that are lost.
+//! Keeps machines running, as an orchestrator would: restarts processes that exited, and replaces lost nodes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,38 +25,38 @@ use crate::{
     votes::Votes,
 };
 
-/// How often the cluster's state is looked at.
+/// The interval between checks of the cluster's state.
 const LOOK: Duration = Duration::from_millis(500);
-/// How long a machine may run with data that it must not use, once nothing keeps it from those who know.
+/// How long a machine may run with outdated data, once it can reach the nodes that know better.
 const TURNED_AWAY: Duration = Duration::from_secs(15);
 
-/// See the module.
+/// Owns the machines, and tracks which are down.
 pub(crate) struct Keeper {
-    /// The machines.
     pub(crate) machines: Vec<Machine>,
-    /// What the operator is asked for.
+    /// The tasks for the operator.
     pub(crate) orders: Orders,
-    /// Machines whose node is decommissioned start again, with their old disk or an empty one.
+    /// Whether the machine of a decommissioned node starts again, with its old disk or an empty one.
     pub(crate) reuses_retired: bool,
     findings: Findings,
     rng: StdRng,
-    /// Who is down, and when it starts again.
+    /// The machines that are down, and when each starts again.
     down: BTreeMap<usize, Duration>,
-    /// Whose id each data directory had: an id is never used again.
+    /// The machine and data directory generation of each node id, to check that no id is reused.
     ids: BTreeMap<u64, (usize, u64)>,
     votes: Votes,
-    /// Decommissioned machines of which all running nodes know that. One that has just started may not, until `meta` has a leader.
+    /// The machines whose decommissioning all running nodes know of. A node that has just started may not know until
+    /// `meta` has a leader.
     known_retired: BTreeSet<usize>,
-    /// When everything was healed.
+    /// When all faults were repaired.
     healed: Option<Duration>,
-    /// When machines were started last.
+    /// When each machine last started.
     started: BTreeMap<usize, Duration>,
     looked: Duration,
     view: Option<MetaView>,
 }
 
 impl Keeper {
-    /// Machines that were not switched on yet are down until their time comes.
+    /// Machines that are not switched on yet must be registered with [`Self::start_at`].
     pub(crate) fn new(plan: &Plan, machines: Vec<Machine>, orders: Orders, findings: Findings) -> Self {
         Self {
             machines,
@@ -75,29 +75,29 @@ impl Keeper {
         }
     }
 
-    /// Switches a machine on at a time.
+    /// Keeps a machine down until the time `at`.
     pub(crate) fn start_at(&mut self, node: usize, at: Duration) {
         self.down.insert(node, at);
     }
 
-    /// Machines whose process runs.
+    /// Returns the machines whose process is running.
     pub(crate) fn up(&self) -> Vec<usize> {
         (0..self.machines.len()).filter(|node| !self.down.contains_key(node)).collect()
     }
 
-    /// The stores of all processes.
+    /// Returns the stores of all running processes.
     pub(crate) fn stores(&self) -> Vec<(usize, Store)> {
         self.machines.iter().filter_map(|machine| Some((machine.index, machine.store()?))).collect()
     }
 
-    /// Ends a process; it starts again at `back`.
+    /// Kills a process, with a power failure if `power` is set. It starts again at `back`.
     pub(crate) fn end(&mut self, sim: &mut Sim<'_>, node: usize, power: bool, back: Duration) {
         let dice = self.rng.random();
         self.machines[node].end(sim, power, dice);
         self.down.insert(node, back);
     }
 
-    /// Takes a machine's data away for good, and tells the operator.
+    /// Permanently destroys a machine's data, and notifies the operator.
     pub(crate) fn lose(&mut self, sim: &mut Sim<'_>, node: usize, back: Duration) {
         if !self.down.contains_key(&node) {
             self.end(sim, node, false, back);
@@ -108,13 +108,13 @@ impl Keeper {
         self.machines[node].renew();
     }
 
-    /// Puts a machine's disk back to an older copy.
+    /// Rolls a machine's disk back to an older copy.
     pub(crate) fn put_back(&mut self, sim: &mut Sim<'_>, node: usize, copied: Copied, back: Duration) {
         self.end(sim, node, false, back);
         self.machines[node].put_back(copied);
     }
 
-    /// Whether one node's data may be lost now: all shards are whole, and no other data is lost or damaged.
+    /// Whether one node's data may be lost now: all shards have all their voters, and no other data is lost or damaged.
     pub(crate) fn may_lose(&self) -> bool {
         let Some(view) = &self.view else { return false };
         let lost = self
@@ -134,7 +134,7 @@ impl Keeper {
         !lost && !leaving && !damaged && active >= FOUNDERS && whole
     }
 
-    /// Looks after everything.
+    /// Handles panics and failed processes, and starts the machines that are due.
     pub(crate) fn step(&mut self, sim: &mut Sim<'_>, now: Duration) {
         self.see_panics(sim, now);
         for node in self.up() {
@@ -154,7 +154,7 @@ impl Keeper {
         }
     }
 
-    /// Everything is to run from now on, on sound disks.
+    /// Repairs all disks, and schedules every machine to start now.
     pub(crate) fn heal(&mut self, sim: &mut Sim<'_>, now: Duration) {
         for node in 0..self.machines.len() {
             self.machines[node].mend_disk();
@@ -178,7 +178,7 @@ impl Keeper {
     fn see_to(&mut self, sim: &mut Sim<'_>, node: usize, now: Duration) {
         let machine = &self.machines[node];
         if machine.state().earlier && machine.level().is_some_and(|level| level > FIRST) {
-            // An earlier release ends at the first entry that it cannot read.
+            // An earlier release exits at the first entry that it cannot read.
             machine.exchange("it cannot serve the feature level in force".to_owned());
         }
         let (doomed, refused, damaged, outdated) = {
@@ -208,14 +208,15 @@ impl Keeper {
         }
     }
 
-    /// Whether a machine's node is decommissioned, as whoever told it may have learned only now.
+    /// Whether a machine's node is decommissioned. It reads a fresh view, since the node that rejected it may just have
+    /// learned that.
     fn is_retired(&self, node: usize) -> bool {
         let id = self.machines[node].state().id;
         let view = evidence::view(&self.stores());
         view.zip(id).is_some_and(|(view, id)| is(&view, id, NodeState::Decommissioned))
     }
 
-    /// Whether each other running node has applied that a machine's node is decommissioned.
+    /// Whether every other running node has applied the decommissioning of a machine's node.
     fn all_know_retired(&self, node: usize) -> bool {
         let id = self.machines[node].state().id;
         self.stores().iter().filter(|(other, _)| *other != node).all(|other| {
@@ -223,8 +224,7 @@ impl Keeper {
         })
     }
 
-    /// Whether a machine whose data is not to be used runs longer than it may take, with nothing in its way, to find
-    /// that out.
+    /// Whether a machine with outdated data has run for longer than detection may take without faults.
     fn is_overdue(&self, node: usize, now: Duration) -> bool {
         let state = self.machines[node].state();
         let harmless = state.outdated == Some(Outdated::Copied) && !state.lacking;
@@ -232,7 +232,8 @@ impl Keeper {
         self.healed.is_some() && !harmless && since.is_some_and(|since| now > since + TURNED_AWAY)
     }
 
-    /// In production a panic ends its process. On sound data there is none.
+    /// Kills the processes that panicked, as would happen in production. A panic is a violation unless the data is
+    /// damaged.
     fn see_panics(&mut self, sim: &mut Sim<'_>, now: Duration) {
         for (host, what) in take_panics() {
             let machine = self.machines.iter().find(|machine| node_name(machine.index) == host).cloned();

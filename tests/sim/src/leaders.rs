@@ -1,4 +1,4 @@
-//! A term has one leader: what the nodes say of leadership in their logs, compared.
+//! Checks that each term has one leader, by comparing the leadership that nodes report in their log lines.
 
 use std::{
     collections::BTreeMap,
@@ -11,7 +11,7 @@ use tracing::{
     field::{Field, Visit},
 };
 
-/// (shard, term) -> leader.
+/// The leader of each shard and term.
 static LEADERS: Mutex<BTreeMap<(String, u64), u64>> = Mutex::new(BTreeMap::new());
 static DISPUTES: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
@@ -38,7 +38,7 @@ impl Visit for Said {
     }
 }
 
-/// Looks at a log line of a node.
+/// Records the leadership in a node's log line, if it has any.
 pub(crate) fn see(event: &Event<'_>) {
     if event.metadata().fields().field("serving").is_none() {
         return;
@@ -58,7 +58,7 @@ fn note(shard: String, term: u64, leader: u64) {
     }
 }
 
-/// Disputes since the last call.
+/// Returns the conflicts since the last call.
 pub(crate) fn take_disputes() -> Vec<String> {
     std::mem::take(&mut *DISPUTES.lock().unwrap_or_else(PoisonError::into_inner))
 }

@@ -8,7 +8,7 @@ pub(crate) const CLOCK_FAR_AHEAD: &str = "clock far ahead";
 /// The name of the fault that replaces a disk with an older copy.
 pub(crate) const OLD_COPY: &str = "old copy put back";
 
-/// The product must detect most of these faults: at most one seed in so many may reach a limit.
+/// The product must detect most of these faults: at most one in this many seeds may reach a limit.
 pub(crate) const ONE_IN: u64 = 10;
 
 /// Whether the faults that a seed reported in `output` explain all of its violations.

@@ -1,4 +1,4 @@
-//! A disk that says "synced" and has not: a bug planted on purpose, which the simulation must find.
+//! A disk that reports success without syncing: a planted bug that the simulation must detect.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use hansard_storage::{Disk, DiskFile, SimDisk, disk::DiskLock};
 
-/// Passes everything on but the syncs of files.
+/// Forwards every operation except file syncs.
 pub(crate) struct LyingDisk(pub(crate) SimDisk);
 
 struct LyingFile(Arc<dyn DiskFile>);

@@ -1,4 +1,4 @@
-//! A node's machine: a disk and an engine that outlive its process, and the process.
+//! A node's machine: its process, and the disk and storage engine that outlive the process.
 
 use std::{
     collections::BTreeMap,
@@ -28,45 +28,44 @@ use crate::{
     trace::note,
 };
 
-/// How often what would be the store's threads run.
+/// The interval at which the store's background work runs.
 const PUMP: Duration = Duration::from_millis(2);
-/// How much longer what waits for them waits on a slow disk. Where the log is written in line, that is marks and
-/// flushes of the state alone.
+/// The factor by which a slow disk lengthens that interval. If the log is written inline, this delays only tail marks
+/// and state flushes.
 const SLOWNESS: u32 = 60;
 const SEGMENT_BYTES: u64 = 256 << 10;
-/// More than there ever is of entries, or of bytes of state: a snapshot or a flush that is due then never is.
+/// A threshold that entries and state bytes never reach, which disables snapshots and flushes.
 const NEVER: u64 = 1 << 30;
 
-/// What of a node outlives its process.
+/// The state of a machine that outlives its process.
 #[derive(Default)]
 pub(crate) struct State {
-    /// Data directories that the machine has had before this one.
+    /// The number of earlier data directories of this machine.
     pub(crate) generation: u64,
-    /// Processes so far.
+    /// The number of processes that have ended on this machine.
     life: u64,
-    /// The id in the data directory, once there is one.
+    /// The node id in the data directory, once there is one.
     pub(crate) id: Option<u64>,
-    /// Why the process must end, which it has not yet.
+    /// The reason why the process must exit, if it has not yet.
     pub(crate) doomed: Option<String>,
-    /// Why the node does not start with the data that it has.
+    /// The reason why the node refuses to start with its data.
     pub(crate) refused: Option<String>,
-    /// The program is of the release before, and serves the first feature level alone.
+    /// Whether the machine runs the earlier release, which supports only the first feature level.
     pub(crate) earlier: bool,
-    /// The disk is slow.
     pub(crate) slow: bool,
-    /// Something in the data directory was damaged.
+    /// Whether the data directory was corrupted.
     pub(crate) damaged: bool,
-    /// Why the node must not take part with the data that it has, as the others or it itself found out.
+    /// The reason why the node must not take part with its data, as detected by itself or by other nodes.
     pub(crate) turned_away: Option<String>,
-    /// The data directory is not to be used any more as it is, and was put in all the same.
+    /// Set if the machine was given a data directory that must no longer be used.
     pub(crate) outdated: Option<Outdated>,
-    /// It is an older copy, and lacks something that the node had promised.
+    /// Whether the data is an older copy that lacks entries or votes that the node had synced.
     pub(crate) lacking: bool,
     store: Option<Store>,
     promised: Promised,
 }
 
-/// Why a data directory is not to be used any more.
+/// The reason why a data directory must no longer be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Outdated {
     /// Its node was decommissioned.
@@ -75,22 +74,20 @@ pub(crate) enum Outdated {
     Copied,
 }
 
-/// A copy of a machine's disk, as a snapshot of its volume has it.
+/// A copy of a machine's disk, like a volume snapshot.
 pub(crate) struct Copied {
     generation: u64,
     disk: SimDisk,
     engine: SimEngine,
 }
 
-/// What was durable when a process ended: each shard's last entry and vote.
+/// Each shard's durable last entry and vote at the time that a process ended.
 type Promised = BTreeMap<ShardId, (Option<LogPosition>, Option<Vote>)>;
 
-/// A node's machine. Clones share it.
+/// A node's machine, shared between clones.
 #[derive(Clone)]
 pub(crate) struct Machine {
-    /// Its number.
     pub(crate) index: usize,
-    /// Its clock.
     pub(crate) clock: Arc<HostClock>,
     state: Arc<Mutex<State>>,
     ground: Arc<Mutex<(SimDisk, SimEngine)>>,
@@ -108,7 +105,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Machine {
-    /// A machine with an empty disk.
+    /// Creates a machine with an empty disk.
     pub(crate) fn new(index: usize, plan: &Plan, findings: &Findings) -> Self {
         let seed = plan.derive("node", index);
         Self {
@@ -126,27 +123,25 @@ impl Machine {
         }
     }
 
-    /// What outlives the process. Not across a call of the store: that may fail, and look here.
+    /// Locks the state. Do not hold the guard while calling the store, whose failure hook also locks it.
     pub(crate) fn state(&self) -> MutexGuard<'_, State> {
         lock(&self.state)
     }
 
-    /// Its store, while its process lives.
+    /// Returns the store, while the process is running.
     pub(crate) fn store(&self) -> Option<Store> {
         self.state().store.clone()
     }
 
-    /// Its disk.
     pub(crate) fn disk(&self) -> SimDisk {
         lock(&self.ground).0.clone()
     }
 
-    /// Its engine.
     pub(crate) fn engine(&self) -> SimEngine {
         lock(&self.ground).1.clone()
     }
 
-    /// Ends its process; with the power, what was not synced is lost as the seed says.
+    /// Kills the process. With `power`, unsynced data is lost as the seed decides.
     pub(crate) fn end(&self, sim: &mut Sim<'_>, power: bool, dice: u64) {
         let store = self.store();
         let promised = store.as_ref().and_then(|store| self.promises(store));
@@ -157,7 +152,7 @@ impl Machine {
             state.promised = promised.unwrap_or_default();
             (state.doomed, state.refused, state.turned_away) = (None, None, None);
         }
-        // First the disk, so that nothing is tidied up by what ends with the process.
+        // Stop the disk first, so that destructors cannot clean anything up.
         match power {
             true => self.disk().crash(),
             false => self.disk().kill(),
@@ -168,7 +163,7 @@ impl Machine {
         ground.1 = ground.1.crash(dice);
     }
 
-    /// Puts an empty disk in; the data is gone. The process must have ended.
+    /// Replaces the disk with an empty one. The process must have ended.
     pub(crate) fn renew(&self) {
         let mut state = self.state();
         let (generation, life, earlier) = (state.generation + 1, state.life, state.earlier);
@@ -177,7 +172,7 @@ impl Machine {
         *lock(&self.ground) = (SimDisk::new(seed), SimEngine::new());
     }
 
-    /// Copies its disk, whatever its process does. What was not synced may be on the copy or not, by the dice.
+    /// Copies the disk, even while the process runs. Unsynced data is on the copy or not at random.
     pub(crate) fn copy(&self, dice: u64) -> Copied {
         let generation = self.state().generation;
         let ground = lock(&self.ground);
@@ -186,7 +181,8 @@ impl Machine {
         Copied { generation, disk, engine }
     }
 
-    /// A copy of what a power cut would leave of its data, opened. None if that is no cluster's, damaged or put back.
+    /// Opens a copy of the data that a power failure would leave. Returns `None` if the data belongs to no cluster, is
+    /// damaged or was rolled back.
     pub(crate) fn remains(&self, dice: u64) -> Option<Store> {
         let is_sound = |state: &State| !state.damaged && state.outdated != Some(Outdated::Copied);
         let node = Some(self.state()).filter(|state| is_sound(state))?.id?;
@@ -204,19 +200,20 @@ impl Machine {
         Store::open(options, seams).ok().filter(|store| store.identity().cluster.is_some())
     }
 
-    /// Whether a copy is of the data directory that the machine has now, and may use.
+    /// Whether a copy is of the machine's current data directory, and that directory is not outdated.
     pub(crate) fn is_own(&self, copied: &Copied) -> bool {
         let state = self.state();
         state.generation == copied.generation && state.outdated.is_none()
     }
 
-    /// Puts a copy in the place of the disk. The process must have ended.
+    /// Replaces the disk with a copy. The process must have ended.
     pub(crate) fn put_back(&self, copied: Copied) {
         self.state().outdated = Some(Outdated::Copied);
         *lock(&self.ground) = (copied.disk, copied.engine);
     }
 
-    /// What must be there after the next start; nothing if the disk has failed or something is on its way to it.
+    /// Returns the data that must survive until the next start, or `None` if the disk has failed or writes are in
+    /// flight.
     fn promises(&self, store: &Store) -> Option<Promised> {
         if self.state().doomed.is_some() || self.disk().struck() > 0 || store.stats().view().queue_depth > 0 {
             return None;
@@ -228,7 +225,7 @@ impl Machine {
         Some(store.shards().into_iter().filter_map(of).collect())
     }
 
-    /// The node's process.
+    /// Runs the node's process.
     pub(crate) async fn run(self) -> turmoil::Result {
         let (generation, life, newest_level) = {
             let state = self.state();
@@ -248,7 +245,7 @@ impl Machine {
                 let why = handle.misplaced().await;
                 note(&format!("node must not go on: {why}"));
                 match why.contains("feature level") {
-                    // Whoever looks after it does as it says.
+                    // An administrator follows the error's advice, and upgrades the node.
                     true => self.exchange(why),
                     false => self.state().turned_away = Some(why),
                 }
@@ -269,13 +266,13 @@ impl Machine {
         std::future::pending().await
     }
 
-    /// The process ends, and the next one is of the newer release.
+    /// Makes the process exit, and restart with the newer release.
     pub(crate) fn exchange(&self, why: String) {
         let mut state = self.state();
         (state.earlier, state.doomed) = (false, Some(why));
     }
 
-    /// The feature level of its data, while its process lives.
+    /// Returns the feature level of the data, while the process is running.
     pub(crate) fn level(&self) -> Option<u64> {
         Some(self.store()?.level())
     }
@@ -294,7 +291,7 @@ impl Machine {
             fatal: Arc::new(move |what| {
                 let mut state = machine.state();
                 if state.life == life {
-                    // The process would end here: nothing that it still does reaches the disk.
+                    // In production the process exits here, so nothing more may reach the disk.
                     dying.kill();
                     state.doomed = Some(what.to_owned());
                     note(&format!("storage failed, the process ends: {what}"));
@@ -323,8 +320,8 @@ impl Machine {
         }
     }
 
-    /// What was durable when the last process ended is there, whatever happened to the disk since: else the store would
-    /// not have opened.
+    /// Checks that everything that was durable when the last process ended is present. Whatever happened to the disk
+    /// since, the store must otherwise refuse to open.
     fn check(&self, store: &Store) {
         let promised = std::mem::take(&mut self.state().promised);
         for (id, (last, vote)) in promised.into_iter().filter(|(_, promise)| *promise != (None, None)) {
@@ -345,14 +342,14 @@ impl Machine {
         }
     }
 
-    /// Clears planned failures.
+    /// Cancels all pending disk faults.
     pub(crate) fn mend_disk(&self) {
         self.disk().set_faults(SimDiskFaults::default());
         self.engine().mend();
     }
 }
 
-/// Does what the store's threads do in production, until the process ends.
+/// Does the work of the store's background threads, until the process exits.
 async fn pump(machine: Machine, store: Store) {
     for round in 1u64.. {
         let slow = machine.state().slow;
@@ -363,7 +360,7 @@ async fn pump(machine: Machine, store: Store) {
         }
         if round.is_multiple_of(64) {
             store.probe_space();
-            // A failure has called the fatal hook.
+            // A failure has already called the fatal hook.
             let _ = store.flush_if_due();
         }
     }

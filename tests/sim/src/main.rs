@@ -1,8 +1,8 @@
-//! The whole stack in one process under deterministic simulation: nodes, routers and clients, the real gRPC and consensus,
-//! on a simulated network, simulated disks and simulated clocks. A seed decides everything, faults included.
+//! Runs the whole stack in one process under deterministic simulation: real nodes, routers, clients, gRPC and
+//! consensus, with a simulated network, disks and clocks. A seed determines everything, including the faults.
 //!
-//! `hansard-sim --seeds 50` runs many seeds, a process each; `hansard-sim --seed 7` replays one and prints what happens.
-//! Seeds from 1,000,000,000 on are those of [`offices`].
+//! `hansard-sim --seeds 50` runs many seeds, each in its own process. `hansard-sim --seed 7` replays one seed and
+//! prints its trace. Seeds from 1,000,000,000 on run the [`offices`] simulation.
 
 #[cfg(feature = "seeded-bugs")]
 mod bugs;
@@ -43,7 +43,7 @@ use anyhow::{Context, Result, bail};
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Deep enough for the futures of nine hosts.
+/// The simulation thread's stack size, large enough for the futures of nine hosts.
 const STACK: usize = 64 << 20;
 
 #[derive(Default)]

@@ -1,4 +1,4 @@
-//! turmoil's network behind the product's seams.
+//! Adapts turmoil's network to the product's transport interfaces.
 
 use std::{io, sync::Arc};
 
@@ -7,7 +7,7 @@ use hansard_client::Connector;
 use hansard_runtime::net::{BoxFuture, BoxIo, Listener, Transport};
 use turmoil::net::{TcpListener, TcpStream};
 
-/// What nodes and routers use.
+/// The transport for nodes and routers.
 pub(crate) struct TurmoilTransport;
 
 impl Transport for TurmoilTransport {
@@ -46,7 +46,7 @@ impl Listener for Listening {
     }
 }
 
-/// What the SDK uses.
+/// Returns the connector for the SDK.
 pub(crate) fn connector() -> Connector {
     Connector(Arc::new(|address| {
         async move {

@@ -1,5 +1,5 @@
-//! The operator: lets new nodes in, decommissions lost ones, moves replicas and leaders about, and says for how long texts are kept and
-//! what a hold keeps, all through a router.
+//! The simulated operator. Through a router, it joins new nodes, decommissions lost ones, moves replicas and leaders,
+//! and sets retention and a legal hold.
 
 use std::{cell::RefCell, collections::BTreeSet, rc::Rc, time::Duration};
 
@@ -20,26 +20,26 @@ use tokio::time::sleep;
 
 use crate::{history::History, layout::FOUNDERS, seed::Plan, tokens::token, trace::note, workload::connect_as};
 
-/// For how long texts are kept: longer than any run.
+/// The default retention, which is longer than any run.
 const KEPT: Duration = Duration::from_secs(3_600);
-/// And in the room that a hold keeps.
+/// The retention of the room under legal hold.
 const HELD: Duration = Duration::from_secs(1);
 
-/// What the operator is to see to. One thread, so clones share it.
+/// The operator's tasks, shared with the simulation on its single thread.
 pub(crate) type Orders = Rc<RefCell<Wanted>>;
 
-/// See [`Orders`].
+/// The data of [`Orders`].
 #[derive(Default)]
 pub(crate) struct Wanted {
-    /// Ids whose data is gone.
+    /// The ids of the nodes whose data is lost.
     pub(crate) gone: BTreeSet<u64>,
-    /// Nothing is moved for its own sake any more.
+    /// Set when the faults have ended. The operator then makes no more random moves.
     pub(crate) calm: bool,
-    /// All is as it should be.
+    /// Set once the cluster is healthy and the operator has nothing left to do.
     pub(crate) content: bool,
 }
 
-/// The operator's life, until the cluster is calm and whole.
+/// Runs the operator until the faults have ended and the cluster is healthy.
 pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil::Result {
     let mut rng = Plan::new(seed).rng("operator", 0);
     let token = token("operator", true);
@@ -88,7 +88,7 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
     }
 }
 
-/// Has a hold keep all that is said in a room; whether that was done.
+/// Places a legal hold on a room, and returns whether that succeeded.
 pub(crate) async fn hold(client: &Client, room: &str) -> bool {
     let (case, reason) = ("1".to_owned(), "a claim".to_owned());
     let extent = Some(Extent { rooms: vec![room.to_owned()], ..Default::default() });
@@ -102,7 +102,7 @@ pub(crate) async fn hold(client: &Client, room: &str) -> bool {
     is_placed
 }
 
-/// Says for how long texts are kept, to which a second operator says yes; whether that was done.
+/// Sets a retention period with a second operator's approval, and returns whether that succeeded.
 pub(crate) async fn keep(client: &Client, of: Of, time: Duration, rng: &mut StdRng) -> Result<bool, ClientError> {
     let what = format!("keep texts of {of:?} for {time:?}");
     let retention = Some(Retention { of: Some(of), keep: time.try_into().ok() });
@@ -121,9 +121,9 @@ pub(crate) async fn keep(client: &Client, of: Of, time: Duration, rng: &mut StdR
     Ok(is_done)
 }
 
-/// Lets in who stands by, and out who is gone; whether there is nothing to be done or under way.
+/// Joins standby nodes and decommissions lost ones. Returns whether no such change is needed or in progress.
 async fn keep_up(client: &Client, status: &GetClusterStatusResponse, orders: &Orders) -> bool {
-    // Whoever is gone stays in the list, and its successor may be on its way.
+    // A lost node stays in the list, and its replacement may not have appeared yet.
     let mut whole = status.nodes.iter().filter(|node| node.state() == NodeState::Active).count() >= FOUNDERS;
     for node in &status.nodes {
         let gone = orders.borrow().gone.contains(&node.id);
@@ -143,10 +143,10 @@ async fn keep_up(client: &Client, status: &GetClusterStatusResponse, orders: &Or
     whole
 }
 
-/// Shards and nodes that they were moved away from: they may come back.
+/// The shards and the nodes that they were moved away from, which are preferred targets for later moves.
 type Left = BTreeSet<(String, u64)>;
 
-/// Moves something, though nothing asks for it.
+/// Moves a random leader or replica, or decommissions a node.
 async fn stir(client: &Client, status: &GetClusterStatusResponse, left: &mut Left, rng: &mut StdRng) {
     let active: Vec<_> = status.nodes.iter().filter(|node| node.state() == NodeState::Active).collect();
     let Some(shard) = status.shards.choose(rng) else { return };

@@ -1,8 +1,8 @@
-//! The operating system's dice and clocks, under the seed.
+//! Makes the operating system's randomness and clocks deterministic.
 //!
-//! The product takes time and randomness through its seams; what lies below does not: hash maps seed themselves, openraft
-//! draws its election timeouts from `rand::rng`, HTTP/2 stamps dates. This process therefore answers `getrandom` and
-//! `clock_gettime` itself once [`seize`] was called.
+//! The product gets time and randomness through injectable interfaces, but its dependencies do not: hash maps seed
+//! themselves, openraft draws election timeouts from `rand::rng`, and HTTP/2 adds dates. So this process implements
+//! `getrandom` and `clock_gettime` itself, once [`seize`] has been called.
 #![allow(unsafe_code, unreachable_pub)]
 
 use std::{
@@ -11,12 +11,13 @@ use std::{
     time::Duration,
 };
 
-/// 2026-01-01T00:00:00Z: when simulations begin, seconds since the Unix epoch.
+/// The start of every simulation, 2026-01-01T00:00:00Z, in seconds since the Unix epoch.
 pub(crate) const EPOCH_S: u64 = 1_767_225_600;
 
 const CLOCK_REALTIME: c_int = 0;
 const NANOS: u64 = 1_000_000_000;
-/// Monotonic clocks begin in the kernel's past: a thread that waits until one of their times does not wait at all.
+/// The start of the monotonic clocks. It is in the kernel's past, so a thread that waits until a simulated time returns
+/// at once.
 const UPTIME_S: u64 = 1;
 
 #[cfg(target_arch = "x86_64")]
@@ -39,24 +40,24 @@ unsafe extern "C" {
     fn syscall(number: c_long, ...) -> c_long;
 }
 
-/// From now on the process's dice and clocks follow the seed. Threads that drew dice before keep what they drew: run the
-/// simulation in a new one.
+/// Makes the process's randomness and clocks follow the seed from now on. Existing threads keep their random state, so
+/// run the simulation on a new thread.
 pub(crate) fn seize(seed: u64) {
     DICE.store(seed, Ordering::SeqCst);
     SEIZED.store(true, Ordering::SeqCst);
 }
 
-/// Moves the clocks on.
+/// Sets the simulated time.
 pub(crate) fn set_elapsed(elapsed: Duration) {
     ELAPSED_NS.store(u64::try_from(elapsed.as_nanos()).unwrap_or(u64::MAX), Ordering::SeqCst);
 }
 
-/// How far the clocks have moved.
+/// Returns the simulated time.
 pub(crate) fn elapsed() -> Duration {
     Duration::from_nanos(ELAPSED_NS.load(Ordering::SeqCst))
 }
 
-/// splitmix64.
+/// Returns the next splitmix64 value.
 fn roll() -> u64 {
     let mut z = DICE.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::SeqCst);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -67,14 +68,14 @@ fn roll() -> u64 {
 /// See getrandom(2).
 ///
 /// # Safety
-/// `buffer` holds `length` bytes.
+/// `buffer` must be valid for writing `length` bytes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_uint) -> isize {
     if !SEIZED.load(Ordering::SeqCst) {
-        // SAFETY: the caller's promise is the kernel's condition.
+        // SAFETY: the caller guarantees what the system call requires.
         return unsafe { syscall(SYS.0, buffer, length, flags) as isize };
     }
-    // SAFETY: by the caller's promise.
+    // SAFETY: the caller guarantees that `buffer` is valid for `length` bytes.
     let bytes = unsafe { std::slice::from_raw_parts_mut(buffer.cast::<u8>(), length) };
     for chunk in bytes.chunks_mut(8) {
         chunk.copy_from_slice(&roll().to_ne_bytes()[..chunk.len()]);
@@ -85,17 +86,17 @@ pub unsafe extern "C" fn getrandom(buffer: *mut c_void, length: usize, flags: c_
 /// See clock_gettime(2).
 ///
 /// # Safety
-/// `time` is valid for a write.
+/// `time` must be valid for a write.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn clock_gettime(clock: c_int, time: *mut Timespec) -> c_int {
     if !SEIZED.load(Ordering::SeqCst) {
-        // SAFETY: the caller's promise is the kernel's condition.
+        // SAFETY: the caller guarantees what the system call requires.
         return unsafe { syscall(SYS.1, clock as c_long, time) as c_int };
     }
     let elapsed = ELAPSED_NS.load(Ordering::SeqCst);
     let start = if clock == CLOCK_REALTIME { EPOCH_S } else { UPTIME_S };
     let now = Timespec { seconds: (start + elapsed / NANOS) as c_long, nanos: (elapsed % NANOS) as c_long };
-    // SAFETY: by the caller's promise.
+    // SAFETY: the caller guarantees that `time` is valid for a write.
     unsafe { time.write(now) };
     0
 }

@@ -1,4 +1,4 @@
-//! How soon after the heal the cluster is well again, as far as it needs no operator for that.
+//! Measures how soon the cluster recovers after all faults are repaired.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
@@ -12,38 +12,40 @@ use crate::{
     layout::CLIENTS,
 };
 
-/// What is promised.
+/// The guaranteed recovery time.
 const PROMISED: Duration = Duration::from_secs(30);
-/// A node whose disk was full leads nothing new for so long. Where two others have wrong clocks, a shard may have nobody else.
+/// A node whose disk was full takes no new leadership for this long. If two other nodes have wrong clocks, a shard may
+/// have no other candidate.
 const AFTER_FULL_DISK: Duration = Duration::from_secs(60);
-/// How long it may take an operator who looks every second to replace lost nodes.
+/// The time allowed for an operator, who checks about every second, to replace lost nodes.
 const REPLACED: Duration = Duration::from_secs(120);
 
-/// See the module. Times are since the heal.
+/// The progress of the recovery. Durations are counted from the repair.
 #[derive(Debug)]
 pub(crate) struct Recovery {
     healed: Duration,
-    /// How soon everybody must be answered.
+    /// The time in which every client must get an outcome.
     served_within: Duration,
-    /// What the replicas must have that are not lost: the newest entry of their shard, when all of them were up again.
+    /// The index that each surviving replica must reach: its shard's newest at the time that all were running again.
     wanted: Option<BTreeMap<(ShardId, u64), u64>>,
-    /// When everybody had been told the outcome of something that was begun after the heal.
+    /// When every client had the outcome of an operation that it began after the repair.
     served: Option<Duration>,
-    /// When the replicas had it.
+    /// When all replicas had reached their index.
     caught_up: Option<Duration>,
-    /// When lost nodes were replaced, which takes the operator.
+    /// When the operator had replaced all lost nodes.
     replaced: Option<Duration>,
 }
 
 impl Recovery {
-    /// Everything is healed now, but for clocks that have jumped. `faults`: how many there were of each kind.
+    /// Starts measuring when all faults except clock jumps are repaired. `faults` has the number of faults of each
+    /// kind.
     pub(crate) fn begin(healed: Duration, faults: &BTreeMap<&'static str, usize>) -> Self {
         let may_lack_leaders = faults.contains_key("full disk") && faults.get("clock jumped") >= Some(&2);
         let served_within = if may_lack_leaders { PROMISED + AFTER_FULL_DISK } else { PROMISED };
         Self { healed, served_within, wanted: None, served: None, caught_up: None, replaced: None }
     }
 
-    /// Looks how far it is.
+    /// Records the milestones that have been reached.
     pub(crate) fn look(&mut self, now: Duration, history: &History, keeper: &Keeper) {
         let since = now - self.healed;
         if self.served.is_none() && (0..CLIENTS).all(|client| is_served(history, client, self.healed)) {
@@ -57,7 +59,7 @@ impl Recovery {
         }
     }
 
-    /// What took longer than is promised, or did not come.
+    /// Describes the milestones that were reached too late or never.
     pub(crate) fn late(&self) -> Vec<String> {
         let promises = [
             ("everybody is answered", self.served, self.served_within),
@@ -90,7 +92,7 @@ impl fmt::Display for Recovery {
     }
 }
 
-/// The replicas whose data is not lost, once all of them are up, and the newest entry that any of their shard has applied.
+/// Returns each shard's highest applied index for each of its surviving replicas, once all of them are running.
 fn wanted(view: &MetaView, stores: &[(usize, Store)], keeper: &Keeper) -> Option<BTreeMap<(ShardId, u64), u64>> {
     let gone = &keeper.orders.borrow().gone;
     let mut wanted = BTreeMap::new();
@@ -104,16 +106,16 @@ fn wanted(view: &MetaView, stores: &[(usize, Store)], keeper: &Keeper) -> Option
     Some(wanted)
 }
 
-/// The newest entry that a replica has applied.
+/// Returns the applied index of a replica, if the store has it.
 pub(crate) fn applied(store: &Store, shard: ShardId) -> Option<u64> {
-    // One that is not there would be made.
+    // Asking for a missing shard would create it.
     if !store.shards().contains(&shard) {
         return None;
     }
     Some(store.shard(shard).ok()?.rows().applied().map_or(0, |mark| mark.index))
 }
 
-/// Whether a client has all that it wants, or was told the outcome of something that it began after the heal.
+/// Whether a client has finished, or has the outcome of an operation that it began after the repair.
 fn is_served(history: &History, client: usize, healed: Duration) -> bool {
     let is_answer = |outcome: &Outcome| *outcome != Outcome::Unknown;
     let mut since = history.done.iter().filter(|done| done.client == client && done.begun >= healed);

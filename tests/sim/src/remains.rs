@@ -1,5 +1,5 @@
-//! What `hansard recover` would find if all machines lost their power now, and some of them their disks. It looks at
-//! copies, so the run goes on.
+//! Checks what `hansard recover` would find if all machines lost power now, and some lost their disks. It works on
+//! copies, so the run is not affected.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,11 @@ use rand::{Rng, rngs::StdRng};
 
 use crate::{keeper::Keeper, layout::SHARDS, recovery::applied};
 
-/// Choices of disks that are tried each time, beside all of them.
+/// The number of random subsets of disks that are tried, in addition to the full set.
 const CHOICES: usize = 4;
 
-/// What is wrong: all disks together lack a shard, or some are said to have all of one, and have not.
+/// Returns the violations: a shard is missing from the full set of disks, or is reported complete although it lacks
+/// entries.
 pub(crate) fn check(keeper: &Keeper, rng: &mut StdRng) -> Vec<String> {
     let committed = committed(keeper);
     let left = keeper.machines.iter().filter_map(|machine| Some((machine.index, machine.remains(rng.random())?)));
@@ -25,7 +26,7 @@ pub(crate) fn check(keeper: &Keeper, rng: &mut StdRng) -> Vec<String> {
     };
     for _ in 0..CHOICES {
         let some: Vec<(usize, Store)> = all.iter().filter(|_| rng.random()).cloned().collect();
-        // These may have nothing, and it says so.
+        // A subset may have no usable data, which is reported as an error.
         if let Ok(remains) = look(&some) {
             wrong.extend(lacking(&some, &remains, &committed));
         }
@@ -37,7 +38,7 @@ fn look(disks: &[(usize, Store)]) -> anyhow::Result<Remains> {
     Ok(Remains::of(disks.iter().map(|(_, store)| store.clone()).collect())?)
 }
 
-/// The newest entry of each shard that a node has applied: it may have been acked.
+/// Returns each shard's highest index that any node has applied, and so may have acked.
 fn committed(keeper: &Keeper) -> BTreeMap<ShardId, u64> {
     let mut newest = BTreeMap::new();
     for (_, store) in keeper.stores() {

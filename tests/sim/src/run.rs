@@ -1,4 +1,4 @@
-//! One seed, from an empty cluster to the verdict.
+//! Runs one seed, from an empty cluster to the verdict.
 
 use std::{
     collections::BTreeMap,
@@ -31,43 +31,42 @@ use crate::{
     workload,
 };
 
-/// The simulation's grain.
+/// The simulation's time step.
 const TICK: Duration = Duration::from_millis(2);
-/// How long founding the cluster and entering the rooms may take, without any fault.
+/// The time allowed for bootstrapping the cluster and entering the rooms, without faults.
 pub(crate) const START: Duration = Duration::from_secs(60);
-/// How long after the start there are faults.
+/// The duration of the fault phase.
 const FAULTS: Duration = Duration::from_secs(25);
-/// Between two looks at what a disaster would leave, while there are faults.
+/// The interval between checks of what a disaster would leave, during the fault phase.
 const DISASTERS: Duration = Duration::from_secs(4);
-/// How long a run may take from the heal until all have done what they had in mind, and as long again until lost nodes are replaced.
+/// The time allowed after the repair for all clients to finish, and again for lost nodes to be replaced.
 pub(crate) const LIVENESS: Duration = Duration::from_secs(120);
-/// Steps between two looks at what takes long to look at.
+/// The number of steps between two expensive checks.
 const LOOK: u64 = 64;
-/// How long nothing is under way before replicas are compared.
+/// How long the cluster stays idle before replicas are compared.
 const QUIET: Duration = Duration::from_secs(4);
-/// How long replicas may take to be equal, and followers to reach the end.
+/// The time allowed for replicas to converge, and for followers to reach the end.
 const CATCH_UP: Duration = Duration::from_secs(30);
 
-/// What came of a run.
+/// The result of a run.
 #[derive(Debug)]
 pub(crate) struct Report {
     /// The trace's hash.
     pub(crate) hash: u64,
-    /// Lines of the trace.
+    /// The number of lines in the trace.
     pub(crate) lines: u64,
-    /// Deeds that were acked, and all.
+    /// The numbers of acked operations and of all operations.
     pub(crate) acked: (usize, usize),
     /// Faults by kind.
     pub(crate) faults: BTreeMap<&'static str, usize>,
-    /// How long it took after the heal until all was well.
+    /// The recovery times after the repair.
     pub(crate) recovered: String,
     /// Simulated time.
     pub(crate) elapsed: Duration,
-    /// What is wrong.
     pub(crate) violations: Vec<String>,
 }
 
-/// A run under way.
+/// A run in progress.
 pub(crate) struct Run<'a> {
     pub(crate) sim: Sim<'a>,
     pub(crate) keeper: Keeper,
@@ -78,7 +77,7 @@ pub(crate) struct Run<'a> {
     steps: u64,
 }
 
-/// Runs a seed in this thread, which must be new: see [`os::seize`]. `lying`: on disks that don't sync.
+/// Runs a seed on the current thread, which must be new; see [`os::seize`]. With `lying`, disks do not sync.
 pub(crate) fn run(seed: u64, lying: bool) -> Result<Report> {
     let plan = Plan { lying, ..Plan::new(seed) };
     let mut run = Run::new(&plan, TICK)?;
@@ -112,7 +111,7 @@ fn builder(plan: &Plan, tick: Duration) -> Builder {
 fn write_jwks() -> Result<PathBuf> {
     let path = std::env::temp_dir().join("hansard-sim-jwks.json");
     if !std::fs::read_to_string(&path).is_ok_and(|found| found == tokens::jwks()) {
-        // Many processes do so at once: a rename shows none of them a half.
+        // Many processes write this file at once. The rename ensures that none reads a partial file.
         let own = path.with_extension(std::process::id().to_string());
         std::fs::write(&own, tokens::jwks()).context("writing the key set")?;
         std::fs::rename(&own, &path)?;
@@ -121,7 +120,7 @@ fn write_jwks() -> Result<PathBuf> {
 }
 
 impl Run<'_> {
-    /// A cluster without people.
+    /// Creates a cluster without users.
     pub(crate) fn new(plan: &Plan, tick: Duration) -> Result<Self> {
         let jwks = write_jwks()?;
         let mut sim = builder(plan, tick).build();
@@ -131,14 +130,14 @@ impl Run<'_> {
         Ok(Self { sim, keeper, orders, history, findings, recovery: None, steps: 0 })
     }
 
-    /// Ends the run. `played`: whether it came to its end; `judged`: what the invariants say.
+    /// Finishes the run. `played` is whether it reached its end, and `judged` has the invariants' violations.
     pub(crate) fn report(
         self,
         played: Result<()>,
         judged: Result<Vec<String>>,
         faults: BTreeMap<&'static str, usize>,
     ) -> Report {
-        // A run that does not come to its end is a violation, too.
+        // A run that does not reach its end violates `liveness`.
         let stuck = played.err().map(|error| format!("liveness: {error:#}"));
         let late = self.recovery.iter().flat_map(Recovery::late).map(|late| format!("liveness: {late}"));
         let judged = judged.unwrap_or_else(|error| vec![format!("evidence: {error:#}")]);
@@ -190,7 +189,7 @@ impl Run<'_> {
         self.settle()
     }
 
-    /// Once nothing is under way: waits until replicas are equal, and followers have reached the end.
+    /// Waits until replicas are equal and followers have reached the end. No operation may be in progress.
     pub(crate) fn settle(&mut self) -> Result<()> {
         let quiet = self.sim.elapsed() + QUIET;
         while self.sim.elapsed() < quiet {
@@ -208,11 +207,11 @@ impl Run<'_> {
             ensure!(self.sim.elapsed() < until, "followers did not reach the end within {CATCH_UP:?}");
             done = self.step()?;
         }
-        // A leadership that was handed over meanwhile has left an entry that not every replica may have yet.
+        // A leadership transfer may meanwhile have added an entry that some replicas do not have yet.
         self.until("they still are, and do", CATCH_UP, |run| evidence::is_settled(&run.keeper.stores()))
     }
 
-    /// One tick; whether all clients have ended.
+    /// Advances by one tick, and returns whether all clients have finished.
     pub(crate) fn step(&mut self) -> Result<bool> {
         let done = self.sim.step().map_err(|error| anyhow!("a host failed: {error}"))?;
         let now = self.sim.elapsed();
@@ -227,7 +226,7 @@ impl Run<'_> {
         Ok(done)
     }
 
-    /// Goes on until something is so.
+    /// Advances until `condition` holds. Fails on timeout.
     pub(crate) fn until(
         &mut self,
         what: &str,
@@ -245,7 +244,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// What the nodes hold.
+    /// Reads the nodes' data.
     pub(crate) fn evidence(&self) -> Result<Evidence> {
         let people: Vec<String> = self.history.with(|inner| inner.people.values().cloned().collect());
         Evidence::read(&self.keeper.stores(), &people)

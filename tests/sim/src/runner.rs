@@ -1,4 +1,4 @@
-//! Many seeds, a process each, some of them twice.
+//! Runs many seeds, each in its own process, and repeats some to check determinism.
 
 use std::{
     process::{Command, Output},
@@ -13,12 +13,12 @@ use anyhow::{Context, Result};
 
 use crate::{faults::LIMITS, limits, told::violations};
 
-/// How many of so many seeds are run twice: 5 %, and at least three if there are as many.
+/// Returns the number of seeds that run twice: 5%, and at least three if there are that many.
 fn twice(seeds: u64) -> u64 {
     (seeds * 5).div_ceil(100).max(3).min(seeds)
 }
 
-/// How it went.
+/// The totals over all seeds.
 #[derive(Default)]
 struct Sum {
     passed: u64,
@@ -28,7 +28,7 @@ struct Sum {
     at_limit: u64,
 }
 
-/// Runs `seeds` seeds from `first` on, `jobs` at a time; true if all is well.
+/// Runs `seeds` seeds from `first` on, `jobs` at a time. Returns whether they passed.
 pub(crate) fn run(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
     let (next, sum) = (AtomicU64::new(first), Mutex::new(Sum::default()));
     thread::scope(|scope| {
@@ -95,7 +95,7 @@ fn child(seed: u64, packets: bool) -> Result<Output> {
 
 fn last_line(output: &Output) -> String {
     let lines = String::from_utf8_lossy(&output.stdout);
-    lines.lines().last().unwrap_or("the simulation said nothing").to_owned()
+    lines.lines().last().unwrap_or("the simulation printed nothing").to_owned()
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! What a seed decides before anything runs.
+//! The parameters that a seed determines before the run starts.
 
 use std::{
     hash::{DefaultHasher, Hash, Hasher},
@@ -12,35 +12,35 @@ use crate::layout::{FOUNDERS, NODES, ROUTERS, Size, USUAL};
 
 /// A run's parameters.
 pub(crate) struct Plan {
-    /// The seed.
     pub(crate) seed: u64,
-    /// How large the cluster is.
     pub(crate) size: Size,
-    /// Errors of wall clocks, nodes first, then routers: microseconds, and microseconds a second.
+    /// The offset in microseconds and the drift in microseconds per second of each wall clock, nodes first, then
+    /// routers.
     pub(crate) clocks: Vec<(i64, i64)>,
-    /// Who runs the log writers: in line, or now and then, so that a crash meets entries on their way to the disk.
+    /// Whether the log is written inline or periodically. Periodic writing lets a crash hit entries that are not on
+    /// disk yet.
     pub(crate) writer: WriterMode,
-    /// Longest delay of a message on a quiet link, milliseconds.
+    /// The maximum latency of a healthy link, in milliseconds.
     pub(crate) latency_ms: u64,
-    /// What each person does.
+    /// The number of operations per user.
     pub(crate) deeds: usize,
-    /// Entries between snapshots: few, so that who was away needs one.
+    /// The number of entries between snapshots. It is small, so that a node that was offline needs a snapshot.
     pub(crate) snapshot_entries: u64,
-    /// Nothing makes the state durable for its own sake, as in a cluster where little is said: there are no snapshots, either.
+    /// Disables periodic state flushes and snapshots, as in a cluster with little traffic.
     pub(crate) quiet: bool,
-    /// The cluster is founded by the release before, and its nodes are exchanged one by one, some of them back and forth,
+    /// Whether the earlier release bootstraps the cluster. Its nodes are then upgraded one by one, some back and forth,
     /// before the feature level rises.
     pub(crate) upgraded: bool,
-    /// When the machines that do not found the cluster are switched on, after the faults begin.
+    /// When each machine other than the initial nodes is switched on, counted from the start of the faults.
     pub(crate) switched_on: [Duration; NODES - FOUNDERS],
-    /// Disks don't sync: a planted bug.
+    /// Whether disks skip syncs, which is a planted bug.
     pub(crate) lying: bool,
-    /// The clocks of all nodes leap together, as by a wrong time server: when, after the faults begin, and by how many days.
+    /// A simultaneous jump of all node clocks, as from a wrong time server: its time after the start of the faults, and
+    /// its size in days.
     pub(crate) leap: Option<(Duration, i64)>,
 }
 
 impl Plan {
-    /// The plan of a seed.
     pub(crate) fn new(seed: u64) -> Self {
         let mut rng = StdRng::seed_from_u64(seed);
         Self {
@@ -63,14 +63,14 @@ impl Plan {
         }
     }
 
-    /// A seed of its own for one part.
+    /// Derives an independent seed for one component.
     pub(crate) fn derive(&self, part: &str, index: usize) -> u64 {
         let mut hasher = DefaultHasher::new();
         (self.seed, part, index).hash(&mut hasher);
         hasher.finish()
     }
 
-    /// Dice of their own for one part.
+    /// Returns an independent random number generator for one component.
     pub(crate) fn rng(&self, part: &str, index: usize) -> StdRng {
         StdRng::seed_from_u64(self.derive(part, index))
     }

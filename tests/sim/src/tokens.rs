@@ -1,4 +1,4 @@
-//! Tokens of the simulated people, and the key set that routers check them with.
+//! The simulated users' tokens, and the key set with which routers verify them.
 
 use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
 use data_encoding::BASE64URL_NOPAD;
@@ -6,7 +6,6 @@ use serde_json::json;
 
 use crate::os::EPOCH_S;
 
-/// The issuer.
 pub(crate) const ISSUER: &str = "https://sim.hansard.internal";
 const DAY_S: u64 = 86_400;
 
@@ -14,13 +13,13 @@ fn key() -> Ed25519KeyPair {
     Ed25519KeyPair::from_seed_unchecked(&[7; 32]).expect("32 bytes are a seed")
 }
 
-/// The key set, as a file holds it.
+/// Returns the key set as JSON.
 pub(crate) fn jwks() -> String {
     let x = BASE64URL_NOPAD.encode(key().public_key().as_ref());
     json!({"keys": [{"kty": "OKP", "crv": "Ed25519", "kid": "sim", "alg": "EdDSA", "use": "sig", "x": x}]}).to_string()
 }
 
-/// A token for a day.
+/// Returns a token that is valid for a day.
 pub(crate) fn token(subject: &str, operator: bool) -> String {
     let header = json!({"alg": "EdDSA", "typ": "JWT", "kid": "sim"});
     let claims = json!({

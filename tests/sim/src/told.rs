@@ -1,18 +1,18 @@
-//! What a process that simulated one seed has told, once it has ended.
+//! Parses the output of a process that simulated one seed.
 
 use std::process::Output;
 
-/// The violations, each `invariant: what`.
+/// Returns the violations, each as `invariant: description`.
 pub(crate) fn violations(output: &Output) -> Vec<String> {
     let violations = lines(&output.stdout, "VIOLATION ");
-    // A panic while another one unwinds ends the process by a signal, before it can say more than that.
+    // A panic during unwinding aborts the process before it can report anything but the panic.
     if violations.is_empty() && output.status.code().is_none() {
         return lines(&output.stderr, "PANIC on ").iter().map(|panic| format!("no_panics: {panic}")).collect();
     }
     violations
 }
 
-/// The rest of each line that begins so.
+/// Returns the remainder of each line that starts with `prefix`.
 fn lines(bytes: &[u8], prefix: &str) -> Vec<String> {
     let text = String::from_utf8_lossy(bytes);
     text.lines().filter_map(|line| line.strip_prefix(prefix)).map(str::to_owned).collect()
@@ -25,7 +25,7 @@ mod tests {
 
     use super::*;
 
-    /// What `wait` says of an exit with 1, and of an abort.
+    /// The raw wait statuses of an exit with code 1, and of an abort.
     const FAILURE: i32 = 1 << 8;
     const ABORT: i32 = 6;
 
@@ -34,12 +34,12 @@ mod tests {
     }
 
     #[test]
-    fn only_a_violation_or_a_panic_that_ended_all_counts() {
+    fn only_reported_violations_and_aborting_panics_count() {
         let stdout = "VIOLATION durable: node1 had synced\nVIOLATION pages: old\nfaults: kill 1\nseed=1 violations=2\n";
         assert_eq!(told(FAILURE, stdout, "PANIC on node1: no"), ["durable: node1 had synced", "pages: old"]);
         let panic = "PANIC on node2: index out of bounds\nthread panicked while panicking\n";
         assert_eq!(told(ABORT, "", panic), ["no_panics: node2: index out of bounds"]);
-        // A node may panic on damaged data; what failed here is the simulation.
+        // A node may panic on damaged data, so a panic without an abort is not a violation by itself.
         assert_eq!(told(FAILURE, "", panic), [""; 0]);
         assert_eq!(told(ABORT, "", "Error: no VIOLATION here\n"), [""; 0]);
     }

@@ -23,9 +23,9 @@ struct Trace {
     now: Duration,
     hosts: Vec<String>,
     current: usize,
-    /// Prints what people want to read.
+    /// Whether to print the human-readable lines.
     echo: bool,
-    /// Gets everything, to be compared with another run's.
+    /// Receives every line, for comparison with another run.
     file: Option<BufWriter<File>>,
 }
 
@@ -42,26 +42,26 @@ pub(crate) fn begin(echo: bool, packets: bool, file: Option<File>) {
         trace.echo = echo;
         trace.file = file.map(BufWriter::new);
     });
-    // Fails only when it was done before.
+    // This fails only if a subscriber is already set.
     let _ = tracing::subscriber::set_global_default(Tracer { packets });
 }
 
-/// Moves the time that lines carry.
+/// Sets the timestamp of the following lines.
 pub(crate) fn set_now(now: Duration) {
     TRACE.with_borrow_mut(|trace| trace.now = now);
 }
 
-/// The host that runs now; `-` between hosts.
+/// Returns the host that is running now, or `-` between hosts.
 pub(crate) fn host() -> String {
     TRACE.with(|trace| trace.try_borrow().map_or_else(|_| "?".to_owned(), |trace| trace.hosts[trace.current].clone()))
 }
 
-/// Notes a line.
+/// Adds a line to the trace.
 pub(crate) fn note(line: &str) {
     write(line, true);
 }
 
-/// The hash, and how many lines it covers.
+/// Returns the trace's hash and its number of lines.
 pub(crate) fn end() -> (u64, u64) {
     TRACE.with_borrow_mut(|trace| {
         if let Some(file) = &mut trace.file {

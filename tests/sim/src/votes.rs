@@ -1,6 +1,6 @@
-//! What nodes have promised to their shards: a vote never goes back, from one life of a node to the next, nor if its
-//! replica was removed in between. An older copy of a disk gives no vote, nor does a decommissioned node once all know
-//! of that. Until then it is a member that was removed and keeps its promises, which consensus allows for.
+//! Checks that a node's vote in a shard never goes back, neither across restarts nor after its replica was removed. An
+//! older copy of a disk never votes, and neither does a decommissioned node once all nodes know of that. Until then it
+//! is a removed member that keeps its promises, which Raft tolerates.
 
 use std::collections::BTreeMap;
 
@@ -12,13 +12,13 @@ use crate::{
     machine::{Machine, Outdated},
 };
 
-/// What was seen last of each node's promise to each shard.
+/// The last observed vote of each node in each shard.
 pub(crate) struct Votes {
     findings: Findings,
     seen: BTreeMap<(u64, ShardId), Promise>,
 }
 
-/// A vote that is durable, and whether the disk that has it may be used.
+/// A durable vote, and whether its disk is outdated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Promise {
     vote: Option<Vote>,
@@ -26,11 +26,11 @@ struct Promise {
 }
 
 impl Promise {
-    /// What is wrong with it after another one.
+    /// Describes the violation, if this vote may not follow `before`.
     fn after(&self, before: &Self) -> Option<&'static str> {
         let term = |promise: &Self| promise.vote.map(|vote| vote.term);
         let for_others = self.vote.is_some_and(|vote| {
-            // Whoever stood, and hears that another one has won, is for that one.
+            // A candidate that learns of the winner adopts the winner's committed vote, which is allowed.
             !vote.committed && before.vote.is_some_and(|before| before.term == vote.term && before.node != vote.node)
         });
         match () {
@@ -44,14 +44,13 @@ impl Promise {
 }
 
 impl Votes {
-    /// Nothing was seen yet.
     pub(crate) fn new(findings: Findings) -> Self {
         Self { findings, seen: BTreeMap::new() }
     }
 
-    /// Looks at a machine. `is_known_retired`: if it is decommissioned, all running nodes know.
+    /// Checks a machine's votes. `is_known_retired` means that all running nodes know of its decommissioning.
     pub(crate) fn see(&mut self, machine: &Machine, is_known_retired: bool) {
-        // What is on its way to the disk was not promised to anybody yet.
+        // A vote that is not on disk yet has not been promised.
         let Some(store) = machine.store().filter(|store| store.stats().view().queue_depth == 0) else { return };
         let node = store.identity().node;
         let outdated = machine.state().outdated.is_some_and(|why| why == Outdated::Copied || is_known_retired);
@@ -76,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn a_vote_is_never_forgotten_and_given_once_in_a_term() {
+    fn forgotten_or_double_vote_is_a_violation() {
         let mine = promise(3, 1, false);
         assert_eq!(mine.after(&Promise::default()), None);
         assert_eq!(promise(4, 2, false).after(&mine), None);
@@ -87,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn an_old_disk_has_old_votes_and_gives_no_new_ones() {
+    fn outdated_disk_may_keep_but_not_change_its_vote() {
         let old = Promise { outdated: true, ..promise(2, 1, false) };
         assert_eq!(old.after(&promise(3, 1, false)), None);
         assert_eq!(old.after(&old), None);

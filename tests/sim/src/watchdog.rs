@@ -1,13 +1,13 @@
-//! Notices when simulated time stands still: some task of the product never waits.
+//! Detects that simulated time is stalled, which means that a task of the product never yields.
 
 use std::{process, thread, time::Duration};
 
 use crate::os;
 
-/// How long one step of the simulation may take, in real time: it takes milliseconds, on a busy machine tens of them.
+/// The real time allowed for one simulation step. A step takes milliseconds, or tens of them on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Watches until the process ends.
+/// Starts a thread that watches until the process exits.
 pub(crate) fn start(seed: u64) {
     thread::spawn(move || {
         let mut seen = None;
@@ -15,7 +15,7 @@ pub(crate) fn start(seed: u64) {
             thread::sleep(PATIENCE);
             let now = os::elapsed();
             if seen.replace(now) == Some(now) {
-                println!("VIOLATION liveness: some task never waits, so that time stands still at {now:?}");
+                println!("VIOLATION liveness: some task never yields, so time is stalled at {now:?}");
                 println!("seed={seed} stands still");
                 process::exit(1);
             }

@@ -20,13 +20,14 @@ fn ten_seeds_pass_and_three_replay_to_the_same_trace() {
 
 // Promise acked-is-durable: Nothing acknowledged is lost, and no damage is served, under simulated faults.
 // Promise counts-are-right.
-// Promise heals-itself: After the last simulated fault everything works again by itself.
+// Promise heals-itself: After the last simulated fault, the cluster recovers by itself.
 #[test]
 fn sixty_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(10, 60);
 }
 
-// Promise offices-talk-on: Offices are cut off for less and for more than their lease, and one burns, in simulation.
+// Promise offices-talk-on: In simulation, offices are isolated for less and for more than their lease, and one is
+// destroyed.
 // Promise lease-ends.
 // Promise alone-gives-nothing.
 // Promise acks-outlive-a-fire.
@@ -53,7 +54,7 @@ fn seeds_differ() {
     assert_ne!(hash("0"), hash("1"));
 }
 
-/// The simulation can fail: disks that lose what they said was synced are found, by what is missing on them.
+/// Shows that the simulation can fail: it detects disks that lose synced data, by the data that is missing.
 #[test]
 fn disks_that_lie_are_found() {
     let found = (0..4).any(|seed: u64| {
@@ -61,7 +62,7 @@ fn disks_that_lie_are_found() {
         let run = Command::new(env!("CARGO_BIN_EXE_hansard-sim"))
             .args(["--seed", &seed, "--quiet", "--lying-disks"])
             .output();
-        // One that merely fails has found nothing.
+        // A run that fails for another reason has detected nothing.
         let said = String::from_utf8_lossy(&run.unwrap().stdout).into_owned();
         said.lines().any(|line| line.starts_with("VIOLATION refuses_damage_only: "))
     });

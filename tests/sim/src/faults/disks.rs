@@ -1,4 +1,4 @@
-//! Disks that fail, fill up, slow down, and rot.
+//! Disk faults: I/O errors, full disks, slow disks and corruption.
 
 use std::time::Duration;
 
@@ -9,13 +9,13 @@ use turmoil::Sim;
 use super::{Broken, Faults};
 use crate::{keeper::Keeper, machine::Machine, trace::note};
 
-/// Blocks of the state that turn bad at once.
+/// The number of state blocks that are corrupted at once.
 const BAD_BLOCKS: u32 = 4;
-/// Bytes of an entry that are found nowhere but where it is logged.
+/// The minimum payload length for which a search of the log finds only the entry itself.
 const TELLING: usize = 16;
 
 impl Faults {
-    /// A write, a sync or a flush fails, soon: the process must end.
+    /// Makes an upcoming write, sync or flush fail. The process must then exit.
     pub(super) fn fail_disk(&mut self, keeper: &Keeper, now: Duration) {
         let (after, until) = (self.rng.random_range(0..8), now + self.length());
         let Some(node) = self.some_node(keeper).filter(|node| !self.is_broken(&Broken::BadDisk(*node))) else { return };
@@ -37,7 +37,7 @@ impl Faults {
         self.break_until(until, Broken::BadDisk(node), kind);
     }
 
-    /// A disk has little room left, or none.
+    /// Leaves a disk with little or no free space.
     pub(super) fn fill_disk(&mut self, keeper: &Keeper, now: Duration) {
         let (room, until) = (self.rng.random_range(0..800 << 10), now + self.length());
         let Some(node) = self.some_node(keeper).filter(|node| !self.is_broken(&Broken::BadDisk(*node))) else { return };
@@ -48,7 +48,6 @@ impl Faults {
         self.break_until(until, Broken::BadDisk(node), "full disk");
     }
 
-    /// A disk takes long.
     pub(super) fn slow_disk(&mut self, keeper: &Keeper, now: Duration) {
         let until = now + self.length();
         let Some(node) = self.some_node(keeper).filter(|node| !self.is_broken(&Broken::SlowDisk(*node))) else {
@@ -58,8 +57,8 @@ impl Faults {
         self.break_until(until, Broken::SlowDisk(node), "slow disk");
     }
 
-    /// A bit of a closed log segment or a block of the state turns bad. Only where no other data is lost: what is promised is
-    /// to survive the loss of one node.
+    /// Corrupts a bit of the log, or blocks of the state. This is done only while no other data is lost, because the
+    /// cluster guarantees to survive the loss of one node.
     pub(super) fn damage(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         let (dice, back) = (self.rng.random::<u64>(), now + self.length());
         let Some(node) = self.some_node(keeper).filter(|_| keeper.may_lose()) else { return };
@@ -73,7 +72,7 @@ impl Faults {
         }
     }
 
-    /// A log is read as a whole when its node starts, so that is when the flip shows.
+    /// Flips a bit of the log, and restarts the node, because it reads its entire log only at startup.
     fn flip(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, node: usize, dice: u64, back: Duration) {
         let machine = &keeper.machines[node];
         let place = if self.rng.random() { newest_entry(machine, dice) } else { self.old_byte(machine, dice) };
@@ -86,7 +85,7 @@ impl Faults {
         self.count("log damaged");
     }
 
-    /// Anywhere in a segment that is closed.
+    /// Chooses a random byte of a closed segment.
     fn old_byte(&mut self, machine: &Machine, dice: u64) -> Option<(String, usize)> {
         let disk = machine.disk();
         let mut segments = segments(&disk);
@@ -98,7 +97,7 @@ impl Faults {
     }
 }
 
-/// In what a shard has logged last: the state, which was not flushed since, does not know of it.
+/// Chooses a byte of a shard's latest log entry, which is not yet in the flushed state.
 fn newest_entry(machine: &Machine, dice: u64) -> Option<(String, usize)> {
     let (store, disk) = (machine.store()?, machine.disk());
     let shards = store.shards();

@@ -1,4 +1,4 @@
-//! Links that lose, hold and delay messages, one way or both; whole sites that are cut off.
+//! Network faults: links that drop, hold or delay messages in one or both directions, and partitioned sites.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use super::{Broken, Faults};
 use crate::layout::{SITES, everybody, servers, split};
 
 impl Faults {
-    /// A whole site, its people included, is cut off from the others.
+    /// Partitions a whole site, including its users, from the others.
     pub(super) fn cut_site(&mut self, sim: &mut Sim<'_>, now: Duration) {
         let (here, there) = split(self.rng.random_range(0..SITES.len()));
         let until = now + self.length();
@@ -20,7 +20,7 @@ impl Faults {
         }
     }
 
-    /// One link of a node or a router.
+    /// Breaks one link of a node or router.
     pub(super) fn break_link(&mut self, sim: &mut Sim<'_>, now: Duration) {
         let (a, b) = self.pair();
         let until = now + self.length();
@@ -39,7 +39,7 @@ impl Faults {
         (from[a].clone(), to[b].clone())
     }
 
-    /// Breaks a link, unless it is broken in some way already.
+    /// Breaks a link, unless it already has a fault.
     fn link(&mut self, sim: &mut Sim<'_>, broken: Broken, until: Duration, kind: &'static str) {
         let ends = ends(&broken).expect("a fault of a link");
         let taken = |(_, other): &(Duration, Broken)| {

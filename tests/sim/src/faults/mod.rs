@@ -1,4 +1,4 @@
-//! Faults, one after the other and several at a time, drawn from the seed; each is undone after a while.
+//! Injects overlapping faults chosen by the seed, and repairs each after a while.
 
 mod disks;
 mod links;
@@ -20,23 +20,20 @@ use crate::{
     trace::note,
 };
 
-/// The variable that asks for faults which are found out within stated limits.
+/// The environment variable that enables the faults that the product detects only within documented limits.
 pub(crate) const LIMITS: &str = "HANSARD_SIM_LIMITS";
 
-/// When disks are copied, after the faults have begun, for a part of them to be put back later: by then some has been
-/// said.
+/// How long after the faults begin the disks are copied for later rollbacks. Some messages exist by then.
 const COPIED: Duration = Duration::from_secs(3);
-/// A copy of a running node is put back when it is older: nodes tell each other every 3 s how far they have come, and nobody knows what
-/// one lacks that is younger.
+/// The minimum age of a copy that is restored. Nodes report their progress to each other every 3 s, so a newer loss
+/// cannot be detected.
 const TELLING: Duration = Duration::from_secs(5);
-/// An hour of a clock, microseconds.
 const HOUR_US: i64 = 3_600_000_000;
-/// A day.
 const DAY_US: i64 = 24 * HOUR_US;
-/// The least time that a clock is ahead which is far ahead.
+/// The minimum duration for which a clock stays far ahead.
 const FAR_AHEAD: Duration = Duration::from_secs(5);
 
-/// Something that is broken, and will be mended.
+/// An active fault that will be repaired.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Broken {
     Router(usize),
@@ -46,38 +43,38 @@ enum Broken {
     Slow(String, String),
     SlowDisk(usize),
     BadDisk(usize),
-    /// A clock is ahead by so many microseconds.
+    /// A node's clock is ahead by this many microseconds.
     Ahead(usize, i64),
 }
 
-/// Breaks things, and mends them.
+/// Injects and repairs faults.
 pub(crate) struct Faults {
     rng: StdRng,
     next: Duration,
     broken: BTreeSet<(Duration, Broken)>,
     latency: Duration,
-    /// The next fault cuts the power of all nodes.
+    /// Whether the next fault is a power failure of all nodes.
     blackout_due: bool,
     copy_at: Option<Duration>,
-    /// From then on they may be put back.
+    /// The time from which the copies may be restored.
     old_at: Duration,
     /// Copies of disks, by machine.
     copies: BTreeMap<usize, Copied>,
-    /// When all clocks leap together, and by how much.
+    /// When all clocks jump together, and by how many microseconds.
     leap: Option<(Duration, i64)>,
-    /// By how much they have, microseconds.
+    /// How far all clocks have jumped, in microseconds.
     pub(crate) leapt_us: i64,
-    /// How many of each kind there were.
+    /// The number of faults of each kind so far.
     pub(crate) kinds: BTreeMap<&'static str, usize>,
-    /// Nodes are exchanged by those of the other release.
+    /// Whether nodes are upgraded and downgraded.
     upgrades: bool,
-    /// Also what the product finds out within stated limits alone (`docs/known-limits.md`): disks that are put back to a copy of some
-    /// seconds before, and clocks that are far ahead while few nodes are up. A seed may then pass them.
+    /// Whether to include faults that the product detects only within documented limits (`docs/known-limits.md`): disks
+    /// rolled back by a few seconds, and clocks far ahead while few nodes are up. A seed may then exceed those limits.
     limits: bool,
 }
 
 impl Faults {
-    /// Faults that begin at `from`.
+    /// Creates a schedule of faults that begins at `from`.
     pub(crate) fn new(plan: &Plan, from: Duration) -> Self {
         let latency = Duration::from_millis(plan.latency_ms);
         Self {
@@ -97,7 +94,7 @@ impl Faults {
         }
     }
 
-    /// Mends what is due, and breaks something if it is time.
+    /// Repairs the faults that have expired, and injects a new one if it is due.
     pub(crate) fn step(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         while let Some((until, _)) = self.broken.first()
             && *until <= now
@@ -122,7 +119,7 @@ impl Faults {
         }
     }
 
-    /// Mends everything, for good.
+    /// Repairs all faults, at the end of the fault phase.
     pub(crate) fn heal(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         note("heal");
         for (_, broken) in std::mem::take(&mut self.broken) {
@@ -162,7 +159,7 @@ impl Faults {
         *self.kinds.entry(kind).or_default() += 1;
     }
 
-    /// A process that runs, if this one does.
+    /// Chooses a random node, and returns it if it is running.
     fn some_node(&mut self, keeper: &Keeper) -> Option<usize> {
         let node = self.rng.random_range(0..NODES);
         keeper.up().contains(&node).then_some(node)
@@ -201,8 +198,8 @@ impl Faults {
         self.break_until(until, Broken::Router(router), "router ended");
     }
 
-    /// A node's clock is set forward or back by little, for good; or it is hours to decades ahead, for long. Most
-    /// clocks are right.
+    /// Either shifts a node's clock permanently by a few seconds, or sets it hours to decades ahead for a long while.
+    /// At most one clock is far ahead.
     fn shift_clock(&mut self, keeper: &Keeper, now: Duration) {
         let (node, far) = (self.rng.random_range(0..NODES), self.rng.random::<bool>() && self.limits);
         let by =

@@ -1,4 +1,4 @@
-//! Processes that end, with the power or without, and machines whose data is gone.
+//! Process faults: kills, power failures, release changes and loss of data.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::{
 };
 
 impl Faults {
-    /// One node's process ends.
+    /// Kills one node, with or without a power failure.
     pub(super) fn crash(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         let (power, back) = (self.rng.random_bool(0.5), now + self.length());
         let Some(node) = self.some_node(keeper) else { return };
@@ -23,7 +23,7 @@ impl Faults {
         self.count(if power { "power cut" } else { "kill" });
     }
 
-    /// One node's process is exchanged by one of the newer release, or, while the feature level allows it, of the one before.
+    /// Restarts one node with the newer release or, while the feature level allows it, the earlier one.
     pub(super) fn exchange(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         let (back_again, back) = (self.rng.random_ratio(1, 3), now + self.length());
         let Some(node) = self.some_node(keeper) else { return };
@@ -41,7 +41,7 @@ impl Faults {
         self.count(if earlier { "downgraded" } else { "upgraded" });
     }
 
-    /// All nodes lose their power at once, at times while their disks are slow.
+    /// All nodes lose power at once, sometimes while their disks are slow.
     pub(super) fn black_out(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         if !self.broken.iter().any(|(_, broken)| matches!(broken, Broken::SlowDisk(_))) && self.rng.random() {
             let until = now + Duration::from_secs(2);
@@ -49,7 +49,7 @@ impl Faults {
                 keeper.machines[node].state().slow = true;
                 self.break_until(until, Broken::SlowDisk(node), "slow disk");
             }
-            // What was said meanwhile is on its way to all the disks when the power goes.
+            // New messages are then still being written to every disk when the power fails.
             self.next = now + Duration::from_millis(self.rng.random_range(200..1_500));
             self.blackout_due = true;
             return;
@@ -62,7 +62,7 @@ impl Faults {
         self.count("power cut of all");
     }
 
-    /// All nodes end, and come back with other addresses, which their settings and those of the routers name.
+    /// Restarts all nodes with different addresses, and updates the configuration of nodes and routers.
     pub(super) fn change_addresses(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         note("FAULT all nodes change their addresses");
         for node in keeper.up() {
@@ -77,7 +77,7 @@ impl Faults {
         self.count("addresses changed");
     }
 
-    /// One machine's disk is put back to an older copy.
+    /// Rolls one machine's disk back to an older copy.
     pub(super) fn put_back(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         let back = now + self.length();
         let Some(node) = self.some_node(keeper).filter(|_| now >= self.old_at && keeper.may_lose()) else { return };
@@ -89,7 +89,7 @@ impl Faults {
         self.count(crate::limits::OLD_COPY);
     }
 
-    /// One machine's data is gone; it comes back with an empty disk.
+    /// One machine loses its data, and restarts with an empty disk.
     pub(super) fn lose(&mut self, sim: &mut Sim<'_>, keeper: &mut Keeper, now: Duration) {
         let back = now + self.length();
         let Some(node) = self.some_node(keeper).filter(|_| keeper.may_lose()) else { return };

@@ -31,14 +31,14 @@ use crate::{
 const ROUNDS: usize = 3;
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// What these users did and saw.
+/// The observations of the erasure workload.
 #[derive(Default)]
 pub(crate) struct Erasures {
     pub(crate) has_stopped: bool,
     users: Vec<String>,
     /// The witness's titles that another user was shown.
     shown: BTreeSet<String>,
-    /// Each text whose erasure was acknowledged, and all that the witness read afterwards.
+    /// Each text whose erasure was acknowledged, with everything that the witness read afterwards.
     erased: Vec<(String, String)>,
 }
 

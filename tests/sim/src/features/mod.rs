@@ -19,7 +19,7 @@ const RETRY: Duration = Duration::from_millis(500);
 /// At the end, the author waits for messages that are due this soon, and cancels the others.
 const SOON: Duration = Duration::from_secs(3);
 
-/// What these users did and saw.
+/// The observations of the group conversation workload.
 #[derive(Default)]
 pub(crate) struct Features {
     /// The conversation, once all three are in it.
@@ -30,7 +30,7 @@ pub(crate) struct Features {
     acks: Vec<(Kind, RequestId, Commit)>,
     /// The seqs of scheduled messages whose cancellation was acknowledged, even provisionally.
     cancelled: Vec<u64>,
-    /// Answers that only a failover explains.
+    /// Responses that only a failover can explain.
     surprises: Vec<String>,
     profile: profile::Changes,
 }
@@ -132,7 +132,7 @@ impl Users {
     async fn cancel(&self, seq: u64) {
         match insist(&self.author, async |author| author.cancel_scheduled(&self.room, seq).await).await.1 {
             Ok(_) => self.history.with(|inner| inner.features.cancelled.push(seq)),
-            // It has been sent.
+            // The message has already been sent.
             Err(error) if error.reason() == Some("NOT_SCHEDULED") => {}
             Err(error) => self.surprise(format!("cancelling {seq}: {error}")),
         }

@@ -1,4 +1,4 @@
-//! An acked deed is in the record: once, at the seq it was acked with, as it was done.
+//! An acked operation is in the audit log exactly once, unchanged, and at the seq in its ack.
 
 use super::{Evidence, History, is_effect};
 

@@ -1,5 +1,5 @@
-//! What one person does, each after the outcome of the one before, stays in that order; also where the outcome of one in
-//! between never came to be known.
+//! A user's operation that began after an earlier one was acked comes later in the room, even if an operation between
+//! them has an unknown outcome.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! A follower is handed out 1, 2, 3, … over all its sessions, up to the end of what it may see: each event as it is, or a gap
-//! over what it may not see.
+//! Across all its sessions, a follower receives seqs 1, 2, 3, … up to the last that it may see. Each is an unchanged
+//! event, or part of a gap that it may not see.
 
 use super::{Evidence, History, shows};
 use crate::{evidence::Room, history::Seen};

@@ -1,10 +1,12 @@
-//! What must hold in every run, one file each. A check returns what is wrong, in words; nothing if all is well.
+//! The invariants of every run, one per file. Each check returns descriptions of its violations.
 //!
-//! Some more are looked at while the simulation runs, in [`crate::machine`], [`crate::keeper`] and [`crate::leaders`]:
-//! what was synced is there after a restart, a node refuses to start with damaged or outdated data only, and with
-//! outdated data always, a process ends after an error of its disk, no id is used again, there is no panic, and a term
-//! has one leader; in [`crate::votes`]: no vote is forgotten; and in [`crate::remains`]: a recovery finds what there
-//! is, and says so where something may be missing.
+//! Other invariants are checked during the run:
+//!
+//! - [`crate::machine`], [`crate::keeper`] and [`crate::leaders`]: synced data survives a restart. A node refuses to
+//!   start only with damaged or outdated data, and always with outdated data. A process exits after a disk error. No id
+//!   is reused, nothing panics, and each term has one leader.
+//! - [`crate::votes`]: no vote is forgotten.
+//! - [`crate::remains`]: a recovery finds all surviving data, and reports where some may be missing.
 
 mod acked_once;
 mod client_order;
@@ -35,7 +37,7 @@ use crate::{
     history::{Deed, Done, Inner as History, Shown},
 };
 
-/// A check of the clients' histories against what the nodes hold.
+/// Checks the clients' histories against the nodes' data.
 type Check = fn(&History, &Evidence) -> Vec<String>;
 
 const ALL: [(&str, Check); 19] = [
@@ -60,12 +62,12 @@ const ALL: [(&str, Check); 19] = [
     ("nothing_expires", nothing_expires::check),
 ];
 
-/// All violations.
+/// Returns the violations of all invariants.
 pub(crate) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
     check_some(history, evidence, |_| true)
 }
 
-/// The violations of the invariants whose names are chosen.
+/// Returns the violations of the invariants whose names satisfy `is_chosen`.
 pub(crate) fn check_some(history: &History, evidence: &Evidence, is_chosen: impl Fn(&str) -> bool) -> Vec<String> {
     let named = |(name, check): &(&str, Check)| {
         let found = check(history, evidence);
@@ -74,7 +76,7 @@ pub(crate) fn check_some(history: &History, evidence: &Evidence, is_chosen: impl
     ALL.iter().filter(|(name, _)| is_chosen(name)).flat_map(named).collect()
 }
 
-/// Whether an entry is what a deed makes.
+/// Whether an entry is the effect of an operation.
 fn is_effect(done: &Done, entry: &Stored, history: &History) -> bool {
     let person = |client: &usize| history.people.get(client);
     let (kind, about) = match &done.deed {
@@ -92,7 +94,7 @@ fn is_effect(done: &Done, entry: &Stored, history: &History) -> bool {
         && Some(&entry.actor) == person(&done.client)
 }
 
-/// Whether a client was shown this entry as it is: a text that is redacted by the end may have been hidden already.
+/// Whether an event matches its entry. A text that is redacted by the end of the run may already have been hidden.
 pub(crate) fn shows(shown: &Shown, entry: &Stored, room: &[Stored]) -> bool {
     let target = entry.target.filter(|_| entry.kind == Kind::Edit);
     let redacted = |seq| room.iter().any(|other| other.seq == seq && other.redacted);

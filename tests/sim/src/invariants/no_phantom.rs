@@ -1,4 +1,4 @@
-//! Every entry of a room but its first is somebody's deed.
+//! Every entry of a room, except its creation, is the effect of a client's operation.
 
 use std::collections::BTreeMap;
 

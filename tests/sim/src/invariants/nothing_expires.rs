@@ -1,5 +1,5 @@
-//! What was said stays for the hour that it is kept, whatever the clocks say: no run takes so long. In one room it
-//! is due after a second, and a hold keeps it.
+//! No message expires, whatever the clocks say: the retention is an hour, which is longer than any run. One room has a
+//! retention of a second, but is under a legal hold.
 
 use hansard_domain::Kind;
 

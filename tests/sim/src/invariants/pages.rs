@@ -1,4 +1,5 @@
-//! A page of history covers its seqs without a hole, each as it is; and it is of no older moment than its request.
+//! A page of history covers its seqs completely and unchanged, and includes everything that was acked before it was
+//! requested.
 
 use super::{Evidence, History, shows};
 use crate::{
@@ -41,7 +42,7 @@ fn whole(page: &Paged, room: &Room) -> Result<(), String> {
     }
 }
 
-/// The newest seq that was acked before the page was asked for, if the page does not know of it.
+/// Returns the newest seq that was acked before the page was requested, if it is beyond the page's head.
 fn missed(page: &Paged, history: &History) -> Option<u64> {
     let acked = history.done.iter().filter(|done| done.room == page.room);
     acked.filter_map(|done| done.acked_before(page.begun)).max().filter(|newest| *newest > page.head)

@@ -1,4 +1,4 @@
-//! What was begun after another deed was acked comes after it.
+//! An operation that began after another was acked comes after it in the room.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The entries of a record are as many as its tree has leaves, and give its root.
+//! The entries of an audit log match the size and root of its Merkle tree.
 
 use super::{Evidence, History};
 

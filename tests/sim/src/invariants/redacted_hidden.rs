@@ -1,4 +1,4 @@
-//! Once a redaction was acked, nobody reads the text any more, nor that of its edits.
+//! Once a redaction is acked, no read returns the message's text or the text of its edits.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Nobody is refused without a reason that can be.
+//! Every refusal has a reason that is possible for its operation.
 
 use super::{Evidence, History};
 use crate::{
@@ -10,10 +10,10 @@ pub(super) fn check(history: &History, _: &Evidence) -> Vec<String> {
     let mut wrong = Vec::new();
     for done in history.done.iter().filter(|done| done.reuses.is_none()) {
         let Some((_, Outcome::Refused(reason))) = &done.ended else { continue };
-        // What is refused to those who come and go depends on where they are.
+        // Users who leave and rejoin may be refused for not being members.
         let outside = !stays(done.client) && ["NOT_MEMBER", "REMOVED", "ROOM_UNKNOWN"].contains(&reason.as_str());
         let fits = match done.deed {
-            // Some come in after the message; before the feature level rises, there are no replies.
+            // Some users join after the message, and replies need a higher feature level.
             Deed::Reply(_) => ["TARGET_UNKNOWN", "LEVEL_TOO_LOW"].contains(&reason.as_str()),
             Deed::Edit(_) | Deed::Redact(_) => reason == "TARGET_REDACTED",
             Deed::Invite(_) => ["ALREADY_MEMBER", "ALREADY_INVITED"].contains(&reason.as_str()),

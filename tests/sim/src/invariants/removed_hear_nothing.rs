@@ -1,4 +1,4 @@
-//! Whoever left a room or was removed is shown nothing that came after, unless already let in again.
+//! A user who left or was removed from a room receives no later entry, unless they have been readmitted.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -7,10 +7,10 @@ use hansard_domain::{Kind, level::OWN_WISH};
 use super::{Evidence, History};
 use crate::{evidence::Stored, history::Seen};
 
-/// A time without membership: after this seq, until this deed.
+/// A period without membership, from the seq `after` until the seq and start time of the operation in `back`.
 struct Absence {
     after: u64,
-    /// By the person's own wish, so that no invitation ends it.
+    /// Whether the user left voluntarily, in which case an invitation does not end the absence.
     wished: bool,
     back: Option<(u64, Duration)>,
 }
@@ -41,7 +41,7 @@ fn absences(person: &str, entries: &[Stored], begun: &BTreeMap<&str, Duration>) 
         let subject = entry.person.as_deref().unwrap_or(&entry.actor);
         match entry.kind {
             Kind::Left | Kind::Removed if subject == person => {
-                // An invitation that is taken back leaves the person where they were.
+                // Withdrawing an invitation does not start a new absence.
                 let away = absences.last().is_some_and(|last| last.wished && last.back.is_none());
                 if !away {
                     let wished = entry.kind == Kind::Left && entry.level >= OWN_WISH;

@@ -1,4 +1,4 @@
-//! All replicas of a shard hold the same record, by its root, and the same rows, all of them.
+//! All replicas of a shard have the same audit log root and identical rows.
 
 use super::{Evidence, History};
 

@@ -1,4 +1,5 @@
-//! The same request again gets the first answer; another request under its id is refused. Neither has an effect.
+//! A repeated request gets the original outcome, and a different request with the same id is refused. Neither has an
+//! effect.
 
 use super::{Evidence, History};
 use crate::history::Outcome;

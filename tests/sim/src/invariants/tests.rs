@@ -1,4 +1,4 @@
-//! Each invariant finds what it is for.
+//! Checks that each invariant detects a violation.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::{
 };
 
 const ANN: usize = 0;
-/// Who comes and goes.
+/// A user who joins and leaves.
 const BEN: usize = ROOMS;
 const ROOM: &str = "room";
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
@@ -46,7 +46,7 @@ fn stored(seq: u64, kind: Kind, actor: &str, text: &str, begun: u64) -> Stored {
     }
 }
 
-/// Ben comes in, Ann says two things, of a third one she does not know what became, and Ben leaves.
+/// A valid run: Ben joins, Ann sends two messages and a third with an unknown outcome, and Ben leaves.
 fn world() -> (History, Evidence) {
     let entries = vec![
         stored(1, Kind::RoomCreated, "ann", "", 0),
@@ -83,7 +83,7 @@ fn world() -> (History, Evidence) {
     (history, evidence)
 }
 
-/// What breaks an invariant; it may break others, too.
+/// A change that violates one invariant, and possibly others.
 type Damage = fn(&mut History, &mut Evidence);
 
 const DAMAGES: [(&str, Damage); 20] = [
@@ -127,7 +127,7 @@ const DAMAGES: [(&str, Damage); 20] = [
 ];
 
 #[test]
-fn each_finds_what_it_is_for() {
+fn each_invariant_detects_its_violation() {
     let (history, evidence) = world();
     assert_eq!(check(&history, &evidence), Vec::<String>::new(), "all is well");
     for (name, damage) in DAMAGES {

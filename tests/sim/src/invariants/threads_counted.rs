@@ -1,4 +1,4 @@
-//! What a thread is said to have is what its person may see of it.
+//! The reply count that a user gets for a thread equals the number of replies that the user may see.
 
 use hansard_domain::Kind;
 

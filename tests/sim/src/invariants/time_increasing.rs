@@ -1,4 +1,4 @@
-//! In the order of a shard's record, time strictly increases, whatever the nodes' clocks say.
+//! Times strictly increase along a shard's audit log, whatever the nodes' clocks say.
 
 use super::{Evidence, History};
 

@@ -1,9 +1,9 @@
-//! An entry's time is near the true one: most clocks are right, or wrong together.
+//! An entry's time is close to the true time, since most clocks are either correct or jumped together.
 
 use super::{Evidence, History};
 use crate::os::EPOCH_S;
 
-/// Clocks that are off by less may date entries: jumps of up to 30 s both ways add up. One far ahead is off by hours.
+/// The tolerated error. Jumps of up to 30 s can add up, whereas a clock that is far ahead is off by hours.
 const NEAR_US: i64 = 120_000_000;
 
 pub(super) fn check(history: &History, evidence: &Evidence) -> Vec<String> {

@@ -1,4 +1,4 @@
-//! A deed whose outcome its client never learned happened at most once, and as it was meant; a refused one never.
+//! An operation with an unknown outcome takes effect at most once, and unchanged. A refused operation never does.
 
 use super::{Evidence, History, is_effect};
 use crate::history::Outcome;

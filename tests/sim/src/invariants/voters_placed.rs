@@ -1,5 +1,5 @@
-//! A shard's voters are those that placement names, and no change of them stands half way: a majority of these voters decides.
-//! A run waits for that before it ends, so where this is violated `liveness` is, too, and this says by whom.
+//! A shard's voters match placement, and no membership change is in progress. A run waits for this before it ends, so a
+//! violation also violates `liveness`. This check identifies the replica.
 
 use super::{Evidence, History};
 

@@ -1,4 +1,4 @@
-//! What happened to the office and when, and what people were told besides the outcomes of their messages.
+//! Records what happened to the office and when, and what users observed besides the outcomes of their messages.
 
 use std::{
     cell::RefCell,
@@ -14,82 +14,82 @@ use tokio::time::sleep;
 
 use crate::history::now;
 
-/// The rooms that are there from the beginning.
+/// The rooms that exist from the start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Place {
-    /// At home in the office that is cut off.
+    /// Its home is the office that gets isolated.
     Office,
-    /// At home in Boston, and private.
+    /// A private room whose home is Boston.
     Boston,
-    /// Without a home.
+    /// It has no home office.
     Spread,
-    /// At home in the office; its texts are due after seconds, until a hold is placed outside.
+    /// Its home is the isolated office. Its messages expire after seconds, until a legal hold is placed outside.
     Brief,
 }
 
-/// Those in which everybody talks, by the number of their owner.
+/// The rooms in which all users write, indexed by their owner.
 pub(super) const TALKS: [Place; 3] = [Place::Office, Place::Boston, Place::Spread];
 
-/// A request to create a room, and what its person was told.
+/// A request to create a room, and its responses.
 #[derive(Clone, Debug)]
 pub(super) struct Creation {
     pub(super) request: String,
     pub(super) begun: Duration,
-    /// When each answer came that named a room, and that room.
+    /// The time and room id of each successful response.
     pub(super) rooms: Vec<(Duration, String)>,
-    /// It was refused before any such answer.
+    /// Whether it was refused before any successful response.
     pub(super) is_refused: bool,
 }
 
-/// See [`Diary`].
+/// The data of a [`Diary`].
 #[derive(Default)]
 pub(super) struct Notes {
-    /// The office's shard, once all replicas are where they belong.
+    /// The office's shard, once replica placement has settled.
     pub(super) shard: Option<ShardId>,
     pub(super) rooms: BTreeMap<Place, String>,
-    /// People and operators who have done all that comes before the cut.
+    /// The number of users and operators that are ready for the partition.
     pub(super) ready: usize,
-    /// When the cut began.
+    /// When the partition began.
     pub(super) cut_from: Option<Duration>,
-    /// When it ended, by the line's return or by the fire.
+    /// When the partition ended, by a repair or by the office's destruction.
     pub(super) cut_to: Option<Duration>,
-    /// Since when a replica in the office says that it is alone.
+    /// When a replica in the office first recorded the isolation.
     pub(super) alone_at: Option<Duration>,
-    /// Since when a replica of `meta` has the hold.
+    /// When a replica of `meta` first had the legal hold.
     pub(super) held_at: Option<Duration>,
-    /// When each person's revocation was acked.
+    /// When each user's revocation was acked.
     pub(super) revoked: BTreeMap<usize, Duration>,
-    /// The rescue is done.
+    /// Whether the forced failover is complete.
     pub(super) is_rescued: bool,
-    /// The last time at which no replica outside had three voters for the office's shard after a rescue.
+    /// The last time at which no off-site replica of the office's shard had three voters after a failover.
     pub(super) few_voters_at: Duration,
-    /// One has had them.
+    /// Whether an off-site replica has had three voters.
     pub(super) has_voters: bool,
-    /// By whom the first person has opened a direct room with: when each answer came, and its room.
+    /// For each peer of the first user, the time and room id of each response to opening their DM.
     pub(super) direct_rooms: BTreeMap<usize, Vec<(Duration, String)>>,
     pub(super) creations: Vec<Creation>,
-    /// Branches that members were let into.
+    /// The branches that members entered.
     pub(super) branches: BTreeSet<String>,
-    /// What the stranger was shown, or let into.
+    /// The rooms that the stranger could read or enter.
     pub(super) glimpses: BTreeSet<String>,
     /// The requests whose ack was provisional.
     pub(super) provisional: BTreeSet<String>,
-    /// How many of them a device still keeps.
+    /// The number of those requests that a device still keeps.
     pub(super) unsettled: usize,
     /// The periods before the isolation in which the office had a working link, direct or relayed.
     pub(super) connected: Vec<Range<Duration>>,
     /// The disks that survive the office.
     pub(super) disks: Vec<Store>,
-    /// Nothing new is begun any more.
+    /// Tells the users to start no new operations.
     pub(super) is_over: bool,
 }
 
-/// See the module. One thread, so clones share it.
+/// The notes of a run, shared between clones on the simulation's single thread.
 #[derive(Clone, Default)]
 pub(super) struct Diary(Rc<RefCell<Notes>>);
 
 impl Diary {
-    /// Reads or changes it. Not across an await.
+    /// Accesses the notes. The borrow cannot be held across an await.
     pub(super) fn with<T>(&self, f: impl FnOnce(&mut Notes) -> T) -> T {
         f(&mut self.0.borrow_mut())
     }
@@ -98,7 +98,7 @@ impl Diary {
         self.with(|notes| notes.is_over)
     }
 
-    /// Waits until something is noted.
+    /// Waits until `find` returns a value.
     pub(super) async fn wait<T>(&self, find: impl Fn(&Notes) -> Option<T>) -> T {
         loop {
             if let Some(found) = self.with(|notes| find(notes)) {
@@ -108,12 +108,12 @@ impl Diary {
         }
     }
 
-    /// A room's id, once it is there.
+    /// Waits until a room exists, and returns its id.
     pub(super) async fn room(&self, place: Place) -> String {
         self.wait(|notes| notes.rooms.get(&place).cloned()).await
     }
 
-    /// Waits until so long after the begin of the cut; whether it still lasts.
+    /// Waits until `time` after the partition began, and returns whether it still lasts.
     pub(super) async fn after_cut_began(&self, time: Duration) -> bool {
         let from = self.wait(|notes| notes.cut_from).await;
         sleep((from + time).saturating_sub(now())).await;

@@ -1,4 +1,4 @@
-//! Who is at which site, and how far apart these are.
+//! The site of each host, and the latencies between sites.
 
 use std::time::Duration;
 
@@ -12,48 +12,48 @@ use crate::{
     net::connector,
 };
 
-/// Sites, by their numbers. Each has the router of its number.
+/// The site indexes. Each site has the router with the same index.
 pub(super) const BOSTON: usize = 0;
 pub(super) const DENVER: usize = 1;
-/// The office that is cut off.
+/// The office that gets isolated.
 pub(super) const OFFICE: usize = 2;
-/// The host of the operator there.
+/// The host of that office's operator.
 pub(super) const OFFICE_OPERATOR: &str = "operator2";
 
-/// One way between two sites, in milliseconds.
+/// The one-way latencies between sites, in milliseconds.
 const DISTANCES: [[u64; 3]; 3] = [[0, 20, 110], [20, 0, 120], [110, 120, 0]];
 
-/// The site of each person.
+/// The site of each user.
 pub(super) const PEOPLE: [usize; 7] = [OFFICE, BOSTON, DENVER, OFFICE, OFFICE, OFFICE, OFFICE];
-/// The first of them own the rooms of their sites, and follow rooms.
+/// The number of users, counted from the first, who own their site's room and follow rooms.
 pub(super) const OWNERS: usize = 3;
-/// Who never gives a request up, however long the cut lasts.
+/// The user who never gives up a request, however long the partition lasts.
 pub(super) const PATIENT: usize = 3;
-/// Who is revoked during the cut by the office's operator, and who by the one outside.
+/// The users who are revoked during the partition, by the office's operator and by the outside operator.
 pub(super) const REVOKED_IN_OFFICE: usize = 4;
 pub(super) const REVOKED_OUTSIDE: usize = 5;
-/// Who is in no room.
+/// The user who is a member of no room.
 pub(super) const STRANGER: usize = 6;
 
-/// The machines of the office, or all others.
+/// Returns the machines in the office, or all other machines.
 pub(super) fn nodes(story: Story, in_office: bool) -> Vec<usize> {
     (0..story.size().nodes).filter(|node| (site(*node) == SITES[OFFICE]) == in_office).collect()
 }
 
-/// Hosts of people and operators, with their sites.
+/// Returns the hosts of users and operators, with their sites.
 pub(super) fn clients() -> Vec<(String, usize)> {
     let people = PEOPLE.iter().enumerate().map(|(index, site)| (client_name(index), *site));
     people.chain([(OPERATOR.to_owned(), BOSTON), (OFFICE_OPERATOR.to_owned(), OFFICE)]).collect()
 }
 
-/// All hosts, with their sites.
+/// Returns all hosts, with their sites.
 pub(super) fn all(story: Story) -> Vec<(String, usize)> {
     let number = |node| SITES.iter().position(|name| *name == site(node)).expect("it is one of them");
     let nodes = (0..story.size().nodes).map(|node| (node_name(node), number(node)));
     nodes.chain((0..SITES.len()).map(|site| (router_name(site), site))).chain(clients()).collect()
 }
 
-/// Puts the sites apart.
+/// Sets the latencies between the sites.
 pub(super) fn spread(sim: &Sim<'_>, story: Story) {
     let hosts = all(story);
     for (at, (a, here)) in hosts.iter().enumerate() {
@@ -65,7 +65,7 @@ pub(super) fn spread(sim: &Sim<'_>, story: Story) {
     }
 }
 
-/// One try to connect: at the own site's router, and once the cut is over at any.
+/// Makes one attempt to connect: to the site's own router, or to any router once the partition is over.
 pub(super) async fn connect(
     token: String,
     site: usize,

@@ -1,6 +1,6 @@
-//! The seeds of offices: two nodes and a router at each of three distant sites. Boston and Bangalore have a shard each
-//! at home, and Bangalore is cut off while people talk on both sides. Then the line comes back, or the office burns and
-//! is rescued.
+//! The office simulation: two nodes and a router at each of three distant sites. Boston and Bangalore are each the home
+//! office of one shard. Bangalore is isolated while users write on both sides. Then the WAN link is repaired, or the
+//! office is destroyed and failed over.
 
 mod diary;
 mod hosts;
@@ -27,12 +27,12 @@ use crate::{
     trace::note,
 };
 
-/// The first seed of this family.
+/// The first seed of the office simulation.
 pub(crate) const FIRST_SEED: u64 = 1_000_000_000;
-/// The simulation's grain: coarse, since a lease takes long and the sites are far apart.
+/// The time step. It is coarse, because a lease is long and the sites are far apart.
 const TICK: Duration = Duration::from_millis(5);
 
-/// Runs a seed in this thread, which must be new.
+/// Runs a seed on the current thread, which must be new.
 pub(crate) fn run(seed: u64) -> Result<Report> {
     let story = Story::new(seed);
     note(&format!("{story:?}"));

@@ -1,5 +1,5 @@
-//! The operators. Two outside set the offices, place a hold during the cut, revoke somebody and rescue; one in the
-//! office revokes somebody else.
+//! The operators. Two outside the office configure the offices, place a legal hold during the partition, revoke a user
+//! and force the failover. One inside the office revokes another user.
 
 use std::{sync::Arc, time::Duration};
 
@@ -25,9 +25,9 @@ use crate::{
     trace::note,
 };
 
-/// For how long texts are kept in the brief room: the first are due during the cut, after the hold was placed.
+/// The retention of the brief room. Its first messages expire during the partition, after the hold is placed.
 pub(super) const BRIEF: Duration = Duration::from_secs(14);
-/// Between two tries.
+/// The pause between two attempts.
 const PAUSE: Duration = Duration::from_millis(500);
 
 async fn sign_in(name: &str, site: usize, diary: &Diary, rng: &mut StdRng) -> Client {
@@ -39,7 +39,7 @@ async fn sign_in(name: &str, site: usize, diary: &Diary, rng: &mut StdRng) -> Cl
     }
 }
 
-/// Tries something until it is done, or until it is too late for it.
+/// Retries an action until it succeeds or `is_late` returns `true`. Returns whether it succeeded.
 async fn insist(what: &str, is_late: impl Fn() -> bool, once: impl AsyncFn() -> Result<(), ClientError>) -> bool {
     while !is_late() {
         let Err(error) = once().await else {
@@ -52,7 +52,7 @@ async fn insist(what: &str, is_late: impl Fn() -> bool, once: impl AsyncFn() -> 
     false
 }
 
-/// The two in Boston.
+/// Runs the two operators in Boston.
 pub(super) async fn outside(story: Story, history: History, diary: Diary) -> turmoil::Result {
     let mut rng = story.plan().rng("operator", 0);
     let first = sign_in("operator", BOSTON, &diary, &mut rng).await;
@@ -63,7 +63,7 @@ pub(super) async fn outside(story: Story, history: History, diary: Diary) -> tur
         let (site, alone) = (SITES[site].to_owned(), LEASE.try_into().ok());
         let office = Office { site, shards: 1, form: form.into(), alone, ..Default::default() };
         let set = async || {
-            let act = first.set_office_with(office.clone(), strict).await?.act.expect("an office takes two people");
+            let act = first.set_office_with(office.clone(), strict).await?.act.expect("configuring an office needs approval");
             second.confirm_act(&act.id).await.map(drop)
         };
         insist("set an office", || false, set).await;
@@ -72,7 +72,7 @@ pub(super) async fn outside(story: Story, history: History, diary: Diary) -> tur
     while !keep(&first, Of::Room(brief.clone()), BRIEF, &mut rng).await? {}
     diary.with(|notes| notes.ready += 1);
     let holding = async {
-        // Later than the office takes to miss `meta`: until then it may erase what is due.
+        // Wait until the office has noticed that `meta` is unreachable. Until then it may erase expired messages.
         diary.after_cut_began(SILENCE - Duration::from_secs(1)).await;
         while diary.with(|notes| notes.held_at.is_none() && !notes.is_over) && !hold(&first, &brief).await {
             sleep(PAUSE).await;
@@ -83,7 +83,7 @@ pub(super) async fn outside(story: Story, history: History, diary: Diary) -> tur
     Ok(())
 }
 
-/// The one in the office.
+/// Runs the operator in the office.
 pub(super) async fn in_office(story: Story, history: History, diary: Diary) -> turmoil::Result {
     diary.wait(|notes| notes.shard).await;
     let client = sign_in("local", OFFICE, &diary, &mut story.plan().rng("operator", 1)).await;
@@ -92,7 +92,7 @@ pub(super) async fn in_office(story: Story, history: History, diary: Diary) -> t
     Ok(())
 }
 
-/// Cuts somebody off while the office is alone.
+/// Suspends a user while the office is isolated.
 async fn revoke(operator: &Client, index: usize, history: &History, diary: &Diary) {
     diary.after_cut_began(SILENCE + Duration::from_secs(1)).await;
     let person = history.with(|inner| inner.people[&index].clone());
@@ -117,7 +117,7 @@ async fn rescue(story: Story, [first, second]: [&Client; 2], diary: &Diary) {
     while let Err(error) = agree().await {
         note(&format!("OPERATOR rescue: {error}"));
         sleep(PAUSE).await;
-        // The yes may have been taken, and its answer lost.
+        // The approval may have succeeded, and its response been lost.
         if is_begun().await {
             break;
         }

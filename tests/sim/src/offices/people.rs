@@ -1,5 +1,5 @@
-//! What people do on both sides: they talk, make rooms, branch and follow, each of these over a session of its own, so
-//! that a room which is out of reach holds up nothing else. A stranger tries to get in.
+//! The users on both sides send messages, create rooms, enter branches and follow rooms. Each activity has its own
+//! session, so that an unreachable room blocks nothing else. A stranger tries to get in.
 
 use std::time::Duration;
 
@@ -34,10 +34,10 @@ use crate::{
     },
 };
 
-/// Tries of one request by those who give up.
+/// The number of attempts per request, for users who give up.
 const TRIES: usize = 3;
 
-/// One of the things that a person does at a time.
+/// One of a user's concurrent activities.
 struct Session {
     index: usize,
     story: Story,
@@ -47,14 +47,14 @@ struct Session {
     diary: Diary,
 }
 
-/// One person, from the first sign-in to the last event.
+/// Runs one user, from the first sign-in to the last event.
 pub(super) async fn run(index: usize, story: Story, history: History, diary: Diary) -> turmoil::Result {
     let plan = story.plan();
     let session = |what: &str| {
         let (rng, history, diary) = (plan.rng(what, index), history.clone(), diary.clone());
         Session { index, story, client: None, rng, history, diary }
     };
-    // Whoever signs in for the first time gets an id of the router's office, if that is one by then.
+    // A user's first sign-in assigns an id of the router's office, provided that the office is configured by then.
     diary.wait(|notes| notes.shard).await;
     session("enter").enter().await?;
     diary.with(|notes| notes.ready += 1);
@@ -85,7 +85,7 @@ pub(super) async fn run(index: usize, story: Story, history: History, diary: Dia
 }
 
 impl Session {
-    /// A client, unless the person is not let in now.
+    /// Returns a connected client, or `None` if the user cannot connect now.
     async fn client(&mut self) -> Option<Client> {
         if self.client.as_ref().is_none_or(|client| client.ended().is_some()) {
             let token = token(&format!("person{}", self.index), false);
@@ -95,7 +95,8 @@ impl Session {
         self.client.clone()
     }
 
-    /// Lets a while go by; whether more is to be begun. Now and then the person signs in anew.
+    /// Sleeps for a random time, and returns whether to continue. Occasionally drops the session, so that the user
+    /// signs in again.
     async fn pause(&mut self, most_ms: u64) -> bool {
         sleep(Duration::from_millis(self.rng.random_range(most_ms / 8..most_ms))).await;
         if self.rng.random_ratio(1, 20) {
@@ -104,7 +105,7 @@ impl Session {
         !self.diary.is_over()
     }
 
-    /// Signs in, creates the rooms that are this person's, and goes into those of the others.
+    /// Signs in, creates this user's rooms, and joins those of the others.
     async fn enter(mut self) -> turmoil::Result {
         let client = loop {
             if let Some(client) = self.client().await {
@@ -133,7 +134,7 @@ impl Session {
         }
         if self.index <= PATIENT {
             let room = self.diary.room(Place::Boston).await;
-            // The invitation may be on its way.
+            // The invitation may not have arrived yet.
             while client.history(&room, 0, 0, 1).await.is_err() {
                 let _ = client.join(&room).await;
             }
@@ -141,7 +142,7 @@ impl Session {
         Ok(())
     }
 
-    /// Sends, which clients repeat by themselves, and edits, which are calls.
+    /// Sends messages, which the SDK retries itself, and edits, which are plain calls.
     async fn talk(mut self, room: String) -> turmoil::Result {
         let mut last = None;
         while self.pause(900).await {
@@ -154,7 +155,7 @@ impl Session {
         Ok(())
     }
 
-    /// Does something with one request id, in tries so short that some end before their answer comes.
+    /// Performs an operation with one request id, in attempts so short that some end before their response arrives.
     async fn act(&mut self, room: &str, deed: Deed) -> Option<Outcome> {
         let mut client = self.client().await?;
         let id = RequestId::fresh();
@@ -204,7 +205,7 @@ impl Session {
         });
     }
 
-    /// Creates rooms, and asks for each several times, whatever the answer.
+    /// Creates rooms, and repeats each request several times whatever the response.
     async fn create(mut self) -> turmoil::Result {
         while self.pause(4_000).await {
             let id = RequestId::fresh();
@@ -227,8 +228,8 @@ impl Session {
         Ok(())
     }
 
-    /// Opens the direct room with a colleague again and again: with the stranger from the beginning, and with anybody
-    /// else once the office is cut off, so that a rescue gives it up.
+    /// Opens a DM repeatedly. The DM with the stranger is opened from the start, and any other once the office is
+    /// isolated, so that a forced failover loses it.
     async fn open_direct(mut self, peer: usize) -> turmoil::Result {
         let person = self.diary.wait(|_| self.history.with(|inner| inner.people.get(&peer).cloned())).await;
         if peer != STRANGER {
@@ -244,7 +245,7 @@ impl Session {
         Ok(())
     }
 
-    /// Once a room is out of reach, talks on in its branch.
+    /// Once a room is unreachable, continues the conversation in its branch.
     async fn branch(mut self, origin: String) -> turmoil::Result {
         while self.diary.after_cut_began(Duration::ZERO).await && self.pause(900).await {
             let Some(client) = self.client().await else { continue };
@@ -260,7 +261,7 @@ impl Session {
         Ok(())
     }
 
-    /// Tries each way into the private room and its branches.
+    /// Tries every way into the private room and its branches.
     async fn pry(mut self) -> turmoil::Result {
         let private = self.diary.room(Place::Boston).await;
         while self.pause(1_500).await {
@@ -284,7 +285,7 @@ impl Session {
         Ok(())
     }
 
-    /// Follows a room over the cut and the fire, to its end.
+    /// Follows a room to its end, across the partition and the office's destruction.
     async fn follow(mut self, room: String) -> turmoil::Result {
         loop {
             sleep(Duration::from_millis(200)).await;
@@ -314,7 +315,7 @@ impl Session {
     }
 }
 
-/// The id of the branch that the caller is in now.
+/// Enters a branch of `origin`, and returns its id.
 async fn enter_branch(client: &Client, origin: &str, branch: &str) -> Result<String, ClientError> {
     let request_id = RequestId::fresh().to_string();
     let request = BranchRoomRequest { request_id, room: origin.to_owned(), branch: branch.to_owned() };
@@ -323,7 +324,7 @@ async fn enter_branch(client: &Client, origin: &str, branch: &str) -> Result<Str
     Ok(entered.room.expect("the answer has the branch").id)
 }
 
-/// A page of history, of any age.
+/// Reads a page of history, however stale.
 async fn read_as_of(client: &Client, room: &str) -> Result<ReadAsOfResponse, ClientError> {
     let read = Some(Read::ListHistory(ListHistoryRequest { room: room.to_owned(), ..Default::default() }));
     client.call("hansard.v1.MessageService/ReadAsOf", &ReadAsOfRequest { read }, None).await

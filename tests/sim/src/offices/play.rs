@@ -1,4 +1,4 @@
-//! A story from the founding to the verdict: the cut, the trouble during it, and its end.
+//! Drives a story from bootstrap to the verdict: the partition, the faults during it, and its ending.
 
 use std::time::Duration;
 
@@ -27,20 +27,20 @@ use crate::{
     trace::note,
 };
 
-/// How long people talk before the cut.
+/// How long users write before the partition.
 const BEFORE: Duration = Duration::from_secs(2);
-/// Between two looks at what the replicas say during the cut.
+/// The interval between checks of the replicas during the partition.
 const GLANCE: Duration = Duration::from_millis(50);
-/// How long they talk after it at least: those who were revoked try every router meanwhile.
+/// The minimum time for which users write after the partition. Revoked users try every router meanwhile.
 const AFTER: Duration = Duration::from_secs(12);
 
-/// See the module.
+/// The state of a story in progress.
 pub(super) struct Play<'a> {
     pub(super) run: Run<'a>,
     pub(super) story: Story,
     pub(super) diary: Diary,
     rng: StdRng,
-    /// What the office's nodes held at the end of the cut.
+    /// The data of the office's nodes at the end of the partition.
     in_office: Option<Evidence>,
     /// How far the office's clocks have jumped, in microseconds.
     jump_us: i64,
@@ -48,7 +48,7 @@ pub(super) struct Play<'a> {
 
 impl<'a> Play<'a> {
     pub(super) fn new(mut run: Run<'a>, story: Story, diary: Diary) -> Self {
-        // Nobody can get at the machines of an office that is rescued while it lives.
+        // The machines of an office that is failed over while still running are out of the operators' reach.
         run.keeper.reuses_retired = false;
         hosts::spread(&run.sim, story);
         Self { run, story, diary, rng: story.plan().rng("trouble", 0), in_office: None, jump_us: 0 }
@@ -73,7 +73,7 @@ impl<'a> Play<'a> {
         self.recover()
     }
 
-    /// Until the shards are at home, and people talk.
+    /// Runs until the shards are in their home offices and the users are writing.
     fn prepare(&mut self) -> Result<()> {
         let (story, diary) = (self.story, self.diary.clone());
         self.run.until("the shards are at home", START, |run| {
@@ -95,12 +95,12 @@ impl<'a> Play<'a> {
         self.run.keeper.stores().into_iter().filter(|(node, _)| nodes.contains(node)).collect()
     }
 
-    /// Lets time go by, and notes when the records say that the office is alone, that there is a hold, and that
-    /// the rescued shard has its voters.
+    /// Advances time, and notes when the replicas first show the isolation, the legal hold, and the voters of the
+    /// failed-over shard.
     pub(super) fn watch_until(&mut self, until: Duration) -> Result<()> {
         let shard = self.diary.with(|notes| notes.shard).context("the office has no shard")?;
         let rows = |stores: Vec<(usize, Store)>, shard| {
-            // Asking a store for a shard that it has not would make one.
+            // Asking a store for a shard that it does not have would create the shard.
             let stores = stores.into_iter().filter(move |(_, store)| store.shards().contains(&shard));
             stores.filter_map(move |(_, store)| Some(store.shard(shard).ok()?.rows()))
         };
@@ -114,7 +114,7 @@ impl<'a> Play<'a> {
                 rows(self.stores(true), shard).any(|rows| office::state(&rows).is_ok_and(|is| is.is_alone()));
             let is_held =
                 rows(self.stores(false), ShardId::META).any(|rows| holds(&rows).is_ok_and(|(_, all)| !all.is_empty()));
-            // A rescue goes on in a term that no election reaches.
+            // A forced failover continues in a term that no election reaches.
             let marks = rows(self.stores(false), shard).filter_map(|rows| rows.applied());
             let has_voters = marks.filter(|mark| mark.position().0 > u64::from(u32::MAX)).any(|mark| {
                 voters_of(&mark.membership).is_ok_and(|sets| sets.iter().all(|voters| voters.len() >= REPLICAS))
@@ -131,7 +131,7 @@ impl<'a> Play<'a> {
         Ok(())
     }
 
-    /// Cuts or mends the links from those of these hosts that are in the office to all that are not.
+    /// Breaks or repairs the links between the given hosts in the office and all hosts outside it.
     pub(super) fn set_line(&self, hosts: &[(String, usize)], is_up: bool) {
         let sim = &self.run.sim;
         for (a, _) in hosts.iter().filter(|(_, site)| *site == OFFICE) {
@@ -147,7 +147,7 @@ impl<'a> Play<'a> {
         }
     }
 
-    /// What the story says for the office; outside, half the time, a node ends too.
+    /// Injects the story's fault in the office. Half of the time, it also kills a node outside.
     fn make_trouble(&mut self) {
         let office = hosts::nodes(self.story, true);
         let (mut ending, mut jump_us) = (Vec::new(), 0);
@@ -199,7 +199,7 @@ impl<'a> Play<'a> {
         }
     }
 
-    /// Until everybody talks everywhere again, and all replicas are equal.
+    /// Runs until all users can write in all rooms again, and all replicas are equal.
     fn recover(&mut self) -> Result<()> {
         let (diary, to) = (self.diary.clone(), self.run.sim.elapsed());
         self.watch_until(to + AFTER)?;
@@ -245,7 +245,8 @@ impl<'a> Play<'a> {
     }
 }
 
-/// The office's shard, if both offices have their voters and a replica of every shard, and its shard one outside.
+/// Returns the office's shard, once both offices have their voters and a replica of every shard, and that shard has an
+/// off-site replica.
 fn settled_home(view: &MetaView, story: Story) -> Option<ShardId> {
     let count = |nodes: &[u64], site: usize| nodes.iter().filter(|id| view.site_of(**id) == Some(SITES[site])).count();
     let home = |site: usize| view.places().find(|place| place.is_home(SITES[site]));

@@ -1,5 +1,5 @@
-//! What a seed of offices decides. Its number says how the cut ends and what goes wrong during it, so that any twenty
-//! seeds in a row have each pair of these.
+//! The scenario of an office seed. The seed's number determines how the partition ends and which fault occurs during
+//! it, so that any twenty consecutive seeds cover every combination.
 
 use std::time::Duration;
 
@@ -11,21 +11,21 @@ use crate::{
     seed::Plan,
 };
 
-/// The offices' lease: longer than routers go on without news.
+/// The offices' lease. It is longer than routers otherwise keep serving without updates from `meta`.
 pub(super) const LEASE: Duration = Duration::from_secs(20);
-/// After so long without news an office goes alone: a quarter of the lease.
+/// An office becomes isolated after this long without contact: a quarter of the lease.
 pub(super) const SILENCE: Duration = Duration::from_secs(5);
-/// When the trouble comes, after the cut has begun.
+/// The time from the start of the partition to the fault in the office.
 pub(super) const TROUBLE: Duration = Duration::from_secs(10);
 
-/// How the cut ends.
+/// How the partition ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
-    /// The line comes back.
+    /// The WAN link is repaired.
     Rejoin,
-    /// The office burns, and two operators say that it is gone.
+    /// The office is destroyed, and two operators declare it gone.
     Fire,
-    /// It is rescued while it lives, without "gone", and burns after that.
+    /// The office is failed over while it still runs, without being declared gone, and is destroyed afterwards.
     Rescue,
 }
 
@@ -39,7 +39,7 @@ impl Ending {
     }
 }
 
-/// What goes wrong in the office during the cut.
+/// The fault that occurs in the office during the partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Trouble {
     AllRestart,
@@ -83,7 +83,7 @@ impl LinkFault {
     }
 }
 
-/// What is left of an office that is lost.
+/// The data sources that survive the loss of an office.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Survivors {
     DevicesAndDisks,
@@ -91,15 +91,15 @@ pub(super) enum Survivors {
     Disks,
 }
 
-/// See the module.
+/// The parameters of one office seed.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Story {
     pub(super) seed: u64,
-    /// The office has a third node, and all voters of its shard.
+    /// Whether the office has a third node, and so all voters of its shard.
     pub(super) is_inside: bool,
-    /// The line loses nothing: what was sent during the cut arrives after it.
+    /// Whether traffic sent during the partition is delivered afterwards, instead of being dropped.
     pub(super) delivers_late: bool,
-    /// How long the cut lasts.
+    /// The duration of the partition.
     pub(super) length: Duration,
     pub(super) ending: Ending,
     pub(super) trouble: Trouble,
@@ -114,7 +114,7 @@ impl Story {
         let (ending, millis) = match number % 4 {
             0 => (Ending::Rejoin, 14_000..18_000),
             1 => (Ending::Rejoin, 26_000..30_000),
-            // Every other fire comes before the office knows that it is alone.
+            // Every second destruction happens before the office has noticed its isolation.
             2 if number % 8 == 2 => (Ending::Fire, 2_500..4_000),
             2 => (Ending::Fire, 14_000..18_000),
             _ => (Ending::Rescue, 30_000..34_000),
@@ -132,13 +132,13 @@ impl Story {
         Self { seed, is_inside, delivers_late: rng.random(), length, ending, trouble, link_fault, survivors, is_strict }
     }
 
-    /// The cluster's size.
     pub(super) fn size(self) -> Size {
         let nodes = 2 * SITES.len() + usize::from(self.is_inside);
         Size { nodes, founders: nodes, routers: SITES.len(), shards: 3 }
     }
 
-    /// Clocks are as near each other as a time server keeps them: a node that starts goes by what another has noted.
+    /// Returns a plan whose clocks are as close as a time server keeps them, because a starting node relies on a time
+    /// that another node recorded.
     pub(super) fn plan(self) -> Plan {
         let (usual, size) = (Plan::new(self.seed), self.size());
         let mut rng = usual.rng("clocks", 0);

@@ -1,4 +1,4 @@
-//! Deeds: made with one request id until their outcome is known, through any router.
+//! Performs operations, retrying each with the same request id through any router until its outcome is known.
 
 use futures_util::future::join_all;
 use hansard_client::{
@@ -19,19 +19,19 @@ use crate::{
 };
 
 impl Person {
-    /// Does this once. Most people insist until they know the outcome; some give up soon and never learn.
+    /// Performs an operation. It is usually retried until its outcome is known, but sometimes abandoned early.
     pub(super) async fn act(&mut self, room: &str, deed: Deed, text: String) -> Result<(), ClientError> {
         let id = RequestId::fresh();
         let patient = !self.rng.random_ratio(1, 8);
         self.settle(room, deed, text, id, None, patient).await
     }
 
-    /// Insists on this until it is done, or refused.
+    /// Retries an operation until it is committed or refused.
     pub(super) async fn insist(&mut self, room: &str, deed: Deed) -> Result<(), ClientError> {
         self.settle(room, deed, String::new(), RequestId::fresh(), None, true).await
     }
 
-    /// Says something again under the id of what was said before: the same, or something else.
+    /// Sends a message with the request id of an earlier one, with either the same or a different text.
     pub(super) async fn again(&mut self, room: &str, text: String) -> Result<(), ClientError> {
         let (mine, here) = (self.index, room.to_owned());
         let known: Vec<(usize, Done)> = self.history.with(|inner| {
@@ -44,11 +44,11 @@ impl Person {
             return self.act(room, Deed::Send, text).await;
         };
         let text = if self.rng.random() { first.text.clone() } else { text };
-        let id: RequestId = first.request.parse().expect("it was one before");
+        let id: RequestId = first.request.parse().expect("the history has valid request ids");
         self.settle(room, Deed::Send, text, id, Some(*at), true).await
     }
 
-    /// Says several things at once.
+    /// Sends several messages concurrently.
     pub(super) async fn burst(&mut self, room: &str, text: &str) -> Result<(), ClientError> {
         let until = self.patience(true);
         let sends = ["a", "b", "c"].map(|part| {
@@ -80,7 +80,7 @@ impl Person {
             match judge(answer)? {
                 Some(outcome) => break outcome,
                 None if !patient => break Outcome::Unknown,
-                // The other router remembers nothing of it: the shard does.
+                // The other router knows nothing of the request, so the shard must deduplicate it.
                 None if self.rng.random() => self.reconnect().await?,
                 None => {}
             }
@@ -96,7 +96,7 @@ impl Person {
     }
 }
 
-/// Notes a deed's outcome.
+/// Records the outcome of an operation.
 pub(crate) fn finish(history: &History, at: usize, outcome: Outcome) {
     history.with(|inner| {
         let done = &inner.done[at];
@@ -105,7 +105,7 @@ pub(crate) fn finish(history: &History, at: usize, outcome: Outcome) {
     history.end(at, outcome);
 }
 
-/// One attempt, until a time.
+/// Makes one attempt, with a deadline.
 pub(crate) async fn attempt(
     client: &Client,
     room: &str,
@@ -154,7 +154,7 @@ pub(crate) async fn attempt(
     Ok(commit.expect("a change of a room is committed at a seq").seq)
 }
 
-/// A call that is given up at a time.
+/// Makes a call that is abandoned at `until`.
 async fn call<Request: Message + Name, Response: Message + Name + Default>(
     client: &Client,
     method: &str,

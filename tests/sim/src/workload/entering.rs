@@ -1,4 +1,4 @@
-//! Before the faults: rooms are created, and everybody goes in.
+//! The setup before the faults: rooms are created, and all users enter them.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::{
 };
 
 impl Person {
-    /// Creates a room if it is this person's to do so, and goes into those of the others.
+    /// Creates this user's room, if they own one, and enters the others.
     pub(super) async fn enter(&mut self) -> Result<(), ClientError> {
         let (index, person) = (self.index, self.client.person());
         self.history.with(|inner| inner.people.insert(index, person));

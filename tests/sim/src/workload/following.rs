@@ -1,4 +1,4 @@
-//! Following a room, over many sessions.
+//! Follows a room across sessions.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use crate::{
     trace::note,
 };
 
-/// Follows a room over many sessions, each from the last one's cursor, until the room's end is known and reached, or is not
-/// for this person to see.
+/// Follows a room across sessions, each resuming from the previous cursor. Stops at the room's final seq, or when that
+/// is known and the user is not a member.
 pub(super) async fn follow(index: usize, room: String, mut rng: StdRng, history: History) -> turmoil::Result {
     loop {
         let client = connect(index, &mut rng).await?;
@@ -47,5 +47,5 @@ pub(super) async fn follow(index: usize, room: String, mut rng: StdRng, history:
     }
 }
 
-/// What those are told who are not in the room.
+/// The error reasons for a user who is not a member.
 const OUTSIDE: [&str; 4] = ["MEMBERSHIP_ENDED", "NOT_MEMBER", "REMOVED", "ROOM_UNKNOWN"];

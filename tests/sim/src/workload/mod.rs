@@ -1,5 +1,5 @@
-//! What the simulated people do: enter rooms, speak, edit, redact, come and go, read back, follow, and reconnect at any
-//! router.
+//! The simulated users. They enter rooms, send, edit, redact, leave and rejoin, read history, follow, and reconnect to
+//! any router.
 
 pub(crate) mod deeds;
 mod entering;
@@ -24,9 +24,9 @@ use crate::{
     trace::note,
 };
 
-/// One person.
+/// A simulated user.
 pub(crate) struct Person {
-    /// The client's number.
+    /// The client's index.
     pub(crate) index: usize,
     client: Client,
     rng: StdRng,
@@ -34,7 +34,7 @@ pub(crate) struct Person {
     history: History,
 }
 
-/// One person, from the first connection to the last event.
+/// Runs one user, from the first connection to the last event.
 pub(crate) async fn run(index: usize, seed: u64, history: History) -> turmoil::Result {
     let plan = Plan::new(seed);
     let mut rng = plan.rng("client", index);
@@ -67,12 +67,12 @@ pub(crate) async fn run(index: usize, seed: u64, history: History) -> turmoil::R
     tokio::try_join!(deeds, try_join_all(follows), Box::pin(features)).map(drop)
 }
 
-/// Connects, to any of the routers first; for as long as it takes.
+/// Connects as the user with this index, starting at a random router, and retries indefinitely.
 pub(crate) async fn connect(index: usize, rng: &mut StdRng) -> Result<Client, ClientError> {
     connect_as(token(&format!("person{index}"), false), rng).await
 }
 
-/// Connects with this token.
+/// Like [`connect`], with a given token.
 pub(crate) async fn connect_as(token: String, rng: &mut StdRng) -> Result<Client, ClientError> {
     let mut routers: Vec<String> = (0..ROUTERS).map(router_url).collect();
     routers.rotate_left(rng.random_range(0..ROUTERS));
@@ -92,7 +92,7 @@ impl Person {
         Ok(())
     }
 
-    /// Does something.
+    /// Performs one random action.
     async fn one(&mut self, number: usize) -> Result<(), ClientError> {
         let at = self.rng.random_range(0..self.rooms.len());
         let room = self.rooms[at].clone();
@@ -128,7 +128,7 @@ impl Person {
         }
     }
 
-    /// The seq of some acked message of this room.
+    /// Returns the seq of a random acked message in this room that satisfies `fits`.
     fn any_message(&mut self, fits: impl Fn(&Done, usize) -> bool, room: &str) -> Option<u64> {
         let mine = self.index;
         let seqs: Vec<u64> = self.history.with(|inner| {
@@ -139,14 +139,14 @@ impl Person {
         seqs.choose(&mut self.rng).copied()
     }
 
-    /// How long to wait for an outcome before something else is tried. Some people give up soon.
+    /// Returns the deadline of an attempt. It is very short unless `patient` is set.
     fn patience(&mut self, patient: bool) -> Instant {
         let millis = if patient { self.rng.random_range(500..8_000) } else { self.rng.random_range(5..300) };
         Instant::now() + Duration::from_millis(millis)
     }
 }
 
-/// What is known after an attempt; `None`: it must be made again.
+/// Converts an attempt's result to an outcome, or to `None` if it must be retried.
 pub(crate) fn judge(answer: Result<u64, ClientError>) -> Result<Option<Outcome>, ClientError> {
     Ok(match answer {
         Ok(seq) => Some(Outcome::Acked(seq)),

@@ -1,4 +1,4 @@
-//! Pages of history, forwards and backwards, the newest or one of some age.
+//! Reads pages of history, forwards and backwards, either current or with bounded staleness.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ impl Person {
         let (after, before) = match self.rng.random_range(0..3) {
             0 => (self.rng.random_range(0..=head), 0),
             1 => (0, self.rng.random_range(1..=head + 1)),
-            // The newest page, which shows at once whether the answer is old.
+            // The newest page, which shows immediately whether the response is stale.
             _ => (0, u64::MAX >> 1),
         };
         let (begun, size) = (now(), self.rng.random_range(1..20));
@@ -29,11 +29,11 @@ impl Person {
         };
         let page = match page {
             Ok(page) => page,
-            // Reads change nothing: what was not answered is of no interest, and who never was in a room reads nothing.
+            // Reads change nothing, so a missing response is irrelevant. A user who was never a member is refused.
             Err(ClientError::Unknown { .. } | ClientError::Refused(_)) => return Ok(()),
             Err(error) => return Err(error),
         };
-        // It must show all that was acked so long before it was asked for, and may say no more than was allowed.
+        // The page must show everything acked before its reported age, which may not exceed the allowed age.
         let age = page.staleness.and_then(|age| Duration::try_from(age).ok()).unwrap_or_default();
         let begun = begun.saturating_sub(age.min(max_age.unwrap_or_default()));
         let gaps = page.gaps.iter().map(|gap| Seen::Gap(gap.from_seq, gap.to_seq));

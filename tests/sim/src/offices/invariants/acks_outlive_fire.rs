@@ -34,7 +34,8 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     wrong
 }
 
-/// Edits are left out: a newer edit supersedes one, and another device may hold its message.
+/// Whether a provisional message must survive. Edits need not: a newer edit supersedes an older one, and another device
+/// may hold its message.
 fn must_survive(case: &Case<'_>, done: &Done) -> bool {
     // A device cannot resend for a revoked user, or into a room whose creation was lost.
     let can_resend = done.client <= PATIENT && case.evidence.rooms.contains_key(&done.room);

@@ -1,4 +1,4 @@
-//! A rescued shard acks nothing before it has three voters.
+//! After a forced failover, a shard acks nothing until it has three voters.
 
 use super::{Case, Ending};
 use crate::{
@@ -10,7 +10,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     if case.story.ending == Ending::Rejoin {
         return Vec::new();
     }
-    // The office itself can't have acked these.
+    // The office itself cannot have acked these operations.
     let is_of_heir = |done: &&Done| {
         let from = if PEOPLE[done.client] == OFFICE { case.cut.end } else { case.cut.start };
         done.begun > from && case.is_of_office(&done.room)

@@ -1,11 +1,12 @@
-//! A hold keeps texts that are due after it was placed, though their office has not heard of it.
+//! A legal hold protects messages that expire after it was placed, even if their isolated office does not know of the
+//! hold.
 
 use std::time::Duration;
 
 use super::{Case, Place};
 use crate::offices::operators::BRIEF;
 
-/// Clocks are off by less.
+/// An upper bound on the clock error.
 const SKEW: Duration = Duration::from_secs(1);
 
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
@@ -14,7 +15,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let mut wrong = Vec::new();
     for done in case.history.done.iter().filter(|done| done.room == *brief && done.begun + BRIEF > held_at + SKEW) {
         let mut copies = [case.in_office, case.evidence].into_iter().flat_map(|held| held.places(&done.request));
-        // An edit goes with its message, which may be older.
+        // An edit is erased with its message, which may be older.
         if copies.any(|(_, entry)| entry.target.is_none() && entry.text != done.text) {
             wrong.push(format!("{done:?} is erased, though there is a hold since {held_at:?}"));
         }

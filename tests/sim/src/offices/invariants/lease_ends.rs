@@ -1,10 +1,10 @@
-//! An office that is cut off commits nothing after its lease, and its record says that it is alone.
+//! An isolated office commits nothing after its lease expires, and its audit log records the isolation.
 
 use super::Case;
 use crate::offices::story::{LEASE, TROUBLE};
 
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
-    // The tenth is for clocks that differ; a rescue waits for it.
+    // The extra tenth allows for clock drift. A forced failover waits for it too.
     let over = case.cut.start + LEASE + LEASE / 10;
     let deeds = case.history.done.iter().map(|done| (done.begun, &done.request));
     let creations = case.notes.creations.iter().map(|creation| (creation.begun, &creation.request));

@@ -1,4 +1,4 @@
-//! What may never happen to offices, one file each. They go by what people were told and by what records hold.
+//! The invariants of the office simulation, one per file. They check the users' observations against the audit logs.
 
 mod acks_outlive_fire;
 mod acks_wait;
@@ -27,15 +27,15 @@ use crate::{
     invariants::check_some,
 };
 
-/// All that is known of a run.
+/// Everything that is known about a run.
 pub(super) struct Case<'a> {
     pub(super) story: Story,
     pub(super) cut: Range<Duration>,
     pub(super) notes: &'a Notes,
     pub(super) history: &'a History,
-    /// What the office's nodes held at the end of the cut.
+    /// The data of the office's nodes at the end of the partition.
     pub(super) in_office: &'a Evidence,
-    /// What the cluster holds once all is over.
+    /// The data of the cluster at the end of the run.
     pub(super) evidence: &'a Evidence,
 }
 
@@ -56,7 +56,7 @@ const ALL: [(&str, Check); 12] = [
     ("talks_on", talks_on::check),
 ];
 
-/// The invariants of all other seeds that hold here as they are.
+/// The invariants of the main simulation that apply here unchanged.
 const USUAL: [&str; 9] = [
     "acked_once",
     "unknown_at_most_once",
@@ -69,7 +69,7 @@ const USUAL: [&str; 9] = [
     "time_increasing",
 ];
 
-/// All violations of what is promised of offices.
+/// Returns the violations of the office invariants.
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let named = |(name, check): &(&'static str, Check)| {
         check(case).into_iter().map(|what| format!("{name}: {what}")).collect::<Vec<_>>()
@@ -77,7 +77,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     ALL.iter().flat_map(named).collect()
 }
 
-/// All violations of the usual invariants, by the messages and edits of the rooms whose texts stay.
+/// Returns the violations of the usual invariants, for the messages and edits of the rooms that do not expire.
 pub(super) fn check_usual(
     notes: &Notes,
     history: &History,
@@ -107,21 +107,22 @@ impl Case<'_> {
         self.story.ending != Ending::Rejoin
     }
 
-    /// Whether a room was at home in the office.
+    /// Whether a room's home was the isolated office.
     fn is_of_office(&self, room: &str) -> bool {
         self.in_office.rooms.get(room).is_some_and(|room| room.shard == self.notes.shard)
     }
 
-    /// When a deed was acked that is not at its seq in the end.
+    /// Returns the ack time of an operation that is not at its acked seq in the end.
     fn lost_ack(&self, done: &Done) -> Option<Duration> {
         let is_there =
             self.evidence.entry(&done.room, done.acked()?).is_some_and(|entry| entry.request == done.request);
         done.ended.as_ref().filter(|_| !is_there).map(|(at, _)| *at)
     }
 
-    /// Whether a rescue may give up what a room acked at this time: its record said by then that the office was alone.
+    /// Whether a forced failover may lose what a room acked at this time, because the audit log had recorded the
+    /// isolation by then.
     fn may_give_up(&self, room: &str, acked: Duration) -> bool {
-        // An ack may be on its way when the fire comes.
+        // An ack may be in flight when the office is destroyed.
         let alone = self.notes.alone_at.map(|from| from..self.cut.end + Duration::from_millis(50));
         self.has_failover()
             && !self.story.is_strict

@@ -1,4 +1,4 @@
-//! One request makes one room, however often and wherever it is repeated; and two people have one direct room.
+//! A request creates one room, however often and wherever it is repeated. Two users have one DM.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use super::Case;
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let mut wrong = Vec::new();
     for creation in &case.notes.creations {
-        // What a rescue has given up is made anew.
+        // A room that a forced failover lost is created again.
         let told = creation.rooms.iter().filter(|(at, room)| !case.may_give_up(room, *at));
         let made = case.evidence.places(&creation.request).into_iter().map(|(room, _)| room);
         let rooms: BTreeSet<&str> = told.map(|(_, room)| room.as_str()).chain(made).collect();

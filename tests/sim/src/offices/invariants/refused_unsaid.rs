@@ -1,4 +1,4 @@
-//! A request that was refused is never said: not in the office, and not when the line is back. The exception is a
+//! A refused request never takes effect, neither in the office nor after the WAN link is repaired. The exception is a
 //! message that the lost office had committed: a retry is refused if its room was lost, and a recovery brings it back.
 
 use super::Case;

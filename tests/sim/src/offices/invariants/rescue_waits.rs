@@ -1,4 +1,5 @@
-//! Unless two people say "gone", nobody outside writes to an office's rooms while the office may still do so.
+//! Unless two operators declare the office destroyed, no outside user writes to its rooms while the office itself may
+//! still do so.
 
 use super::{Case, Ending};
 use crate::offices::{

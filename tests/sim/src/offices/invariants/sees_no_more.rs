@@ -1,14 +1,15 @@
-//! Nobody sees more by a cut. A stranger gets into no private room and no branch. Who is revoked in the office is out
-//! there at once, and once the line is back every revocation holds everywhere.
+//! A partition gives no user more access. A stranger enters no private room or branch. A revocation in the office
+//! applies there at once, and after the WAN link is repaired every revocation applies everywhere.
 
 use std::time::Duration;
 
 use super::{Case, Ending};
 use crate::offices::hosts::{REVOKED_IN_OFFICE, STRANGER};
 
-/// How long a revocation takes to reach the routers that it can reach.
+/// The time allowed for a revocation to take effect at the reachable routers.
 const AT_ONCE: Duration = Duration::from_secs(1);
-/// How long it takes to cross a line that has come back: connections that the cut has broken must be found dead first.
+/// The time allowed for a revocation to cross a repaired link. Connections that the partition broke must be detected
+/// first.
 const CROSSING: Duration = Duration::from_secs(10);
 
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
@@ -23,7 +24,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     for done in case.history.done.iter().filter(|done| done.acked().is_some()) {
         let Some(revoked) = case.notes.revoked.get(&done.client) else { continue };
         let is_out = match (done.client == REVOKED_IN_OFFICE, done.begun > case.cut.end + CROSSING) {
-            // A fire takes the office's revocations with all else that it did alone.
+            // Destroying the office loses its revocations, like its other changes during the isolation.
             (true, true) => case.story.ending == Ending::Rejoin,
             (true, false) => {
                 (*revoked + AT_ONCE..case.cut.end).contains(&done.begun) && done.acked_before(case.cut.end).is_some()

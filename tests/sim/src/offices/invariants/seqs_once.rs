@@ -1,5 +1,5 @@
-//! No seq is given twice, and none is left out but by a rescue that says so: whatever was acked, shown or held in the
-//! office at a seq is there in the end, or that seq is skipped. Followers miss nothing else.
+//! No seq is assigned twice, and seqs are skipped only by a recorded forced failover. Every entry that was acked, shown
+//! or stored in the office keeps its seq, or that seq is skipped. Followers miss nothing else.
 
 use hansard_domain::Kind;
 

@@ -1,4 +1,5 @@
-//! During a cut both sides talk on, in their own rooms and in branches of the other's, and both can revoke.
+//! During a partition both sides keep sending messages, in their own rooms and in branches of the other side's rooms.
+//! Both sides can revoke users.
 
 use std::{ops::Range, time::Duration};
 
@@ -8,7 +9,7 @@ use crate::offices::{
     story::{LEASE, SILENCE, TROUBLE, Trouble},
 };
 
-/// By then routers without news of `meta` would admit nobody, and nodes that ended have started again.
+/// By this time, routers without updates from `meta` would otherwise refuse all users, and killed nodes have restarted.
 const LATE: Duration = Duration::from_secs(12);
 
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
@@ -34,7 +35,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     demand(false, "Boston's room", &is(Place::Boston), SILENCE..TROUBLE);
     demand(false, "the spread room", &is(Place::Spread), SILENCE..TROUBLE);
     demand(false, "a branch", &is_branch, Duration::ZERO..TROUBLE);
-    // A clock that leaps ahead ends the lease early.
+    // A clock that jumps ahead ends the lease early.
     if case.story.length > LEASE && case.story.trouble != Trouble::ClocksAhead {
         demand(true, "its room", &is(Place::Office), LATE..LEASE);
     }
