@@ -91,19 +91,19 @@ pub(crate) fn damage(
     target: &Target,
     manner: Manner,
     older: Option<&Path>,
-    dice: &mut StdRng,
+    rng: &mut StdRng,
 ) -> Result<Option<String>> {
     let written = written(path)?.min(target.within);
     if written == 0 {
         return Ok(None);
     }
     let file = File::options().read(true).write(true).open(path)?;
-    let at = somewhere(&file, written, dice)?;
+    let at = somewhere(&file, written, rng)?;
     Ok(Some(match manner {
         Manner::Flip => {
             let mut byte = [0];
             file.read_exact_at(&mut byte, at)?;
-            let bit = dice.random_range(0..8);
+            let bit = rng.random_range(0..8);
             file.write_all_at(&[byte[0] ^ 1 << bit], at)?;
             format!("bit {bit} of byte {at} flipped")
         }
@@ -128,9 +128,9 @@ pub(crate) fn damage(
 }
 
 /// Returns the offset of a random non-zero byte. The padding between a segment's batches is irrelevant.
-fn somewhere(file: &File, written: u64, dice: &mut StdRng) -> Result<u64> {
+fn somewhere(file: &File, written: u64, rng: &mut StdRng) -> Result<u64> {
     loop {
-        let at = dice.random_range(0..written);
+        let at = rng.random_range(0..written);
         let mut byte = [0];
         file.read_exact_at(&mut byte, at)?;
         if byte != [0] {
@@ -176,11 +176,11 @@ mod tests {
         let (path, older) = (directory.join("file"), directory.join("older"));
         fs::write(&older, "older").unwrap();
         let whole = [vec![7; 9_000], vec![0; 9_000]].concat();
-        let mut dice = StdRng::seed_from_u64(1);
+        let mut rng = StdRng::seed_from_u64(1);
         for manner in MANNERS {
             fs::write(&path, &whole).unwrap();
             assert_eq!(written(&path).unwrap(), 9_000);
-            let said = damage(&path, &TARGETS[0], manner, Some(&older), &mut dice).unwrap();
+            let said = damage(&path, &TARGETS[0], manner, Some(&older), &mut rng).unwrap();
             assert!(said.is_some());
             assert_ne!(fs::read(&path).unwrap_or_default(), whole, "{manner:?}");
         }

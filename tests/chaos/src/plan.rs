@@ -20,7 +20,7 @@ pub(crate) struct Planned {
 
 /// The endless sequence of a lane's faults.
 pub(crate) struct Plan {
-    dice: StdRng,
+    rng: StdRng,
     kinds: Vec<&'static Kind>,
     deck: Vec<&'static Kind>,
     decks: u32,
@@ -37,8 +37,8 @@ impl Plan {
         }
         static ALL: [Kind; KINDS.len()] = KINDS;
         let wanted = |kind: &&Kind| kind.lane == lane && (only.is_empty() || only.iter().any(|name| name == kind.name));
-        let dice = StdRng::seed_from_u64(seed ^ lane as u64);
-        Ok(Self { dice, kinds: ALL.iter().filter(wanted).collect(), deck: vec![], decks: 0 })
+        let rng = StdRng::seed_from_u64(seed ^ lane as u64);
+        Ok(Self { rng, kinds: ALL.iter().filter(wanted).collect(), deck: vec![], decks: 0 })
     }
 
     /// Whether each kind has been dealt at least once.
@@ -50,13 +50,13 @@ impl Plan {
     pub(crate) fn next(&mut self) -> Option<Planned> {
         if self.deck.is_empty() {
             self.deck.clone_from(&self.kinds);
-            self.deck.shuffle(&mut self.dice);
+            self.deck.shuffle(&mut self.rng);
             self.decks += 1;
         }
         let kind = self.deck.pop()?;
-        let seconds = self.dice.random_range(kind.seconds.clone());
-        let first = self.dice.random_range(0..1_000);
-        Some(Planned { kind, seconds, first, fault: (kind.draw)(&mut self.dice, seconds) })
+        let seconds = self.rng.random_range(kind.seconds.clone());
+        let first = self.rng.random_range(0..1_000);
+        Some(Planned { kind, seconds, first, fault: (kind.draw)(&mut self.rng, seconds) })
     }
 }
 

@@ -50,14 +50,14 @@ struct Damage {
     manner: Manner,
     /// The path, relative to the data directory.
     file: PathBuf,
-    dice: StdRng,
+    rng: StdRng,
 }
 
 impl Damage {
     /// Corrupts the file in the directory `data`. Returns a description, or `None` if there is nothing to corrupt.
     fn strike(&self, data: &Path, copies: &Copies) -> Result<Option<String>> {
         let older = copies.older(&self.file);
-        damage(&data.join(&self.file), self.target, self.manner, older.as_deref(), &mut self.dice.clone())
+        damage(&data.join(&self.file), self.target, self.manner, older.as_deref(), &mut self.rng.clone())
     }
 }
 
@@ -66,16 +66,16 @@ struct Campaign<'a> {
     load: &'a Load,
     /// The directory for the copies. It is in memory, because each copy is synced several times.
     copies: PathBuf,
-    dice: StdRng,
+    rng: StdRng,
     faults: Faults,
     table: Table,
 }
 
 /// Runs until the number of corruptions or the time limit is reached.
 pub(super) fn run(rig: &Rig, load: &Load, args: &args::Run, seed: u64) -> Result<Faults> {
-    let dice = StdRng::seed_from_u64(seed);
+    let rng = StdRng::seed_from_u64(seed);
     let copies = Path::new("/dev/shm").join(format!("{PREFIX}-copies"));
-    let mut campaign = Campaign { rig, load, copies, dice, faults: Faults::default(), table: Table::default() };
+    let mut campaign = Campaign { rig, load, copies, rng, faults: Faults::default(), table: Table::default() };
     let until = Instant::now() + Duration::from_secs_f64(args.minutes * 60.0);
     remove(&campaign.copies)?;
     while campaign.table.count() < args.count && Instant::now() < until && !rig.ending() {
@@ -91,7 +91,7 @@ impl Campaign<'_> {
     fn round(&mut self, most: u64) -> Result<()> {
         let rig = self.rig;
         let claim =
-            rig.claims.take(Needs::Node, self.dice.random_range(0..1_000), PATIENCE).context("no node is free")?;
+            rig.claims.take(Needs::Node, self.rng.random_range(0..1_000), PATIENCE).context("no node is free")?;
         let slot = &rig.slots[*claim.numbers().first().context("no node was given")?];
         let copies = Copies::of(&self.copies, slot);
         let first = !copies.older.exists();
@@ -129,7 +129,7 @@ impl Campaign<'_> {
     /// Stops a node in one of three ways, and returns a description. The `first` stop is graceful, so that the state is
     /// flushed and there are files to corrupt.
     fn stop(&mut self, slot: &Slot, first: bool) -> Result<&'static str> {
-        Ok(match self.dice.random_range(0..3) {
+        Ok(match self.rng.random_range(0..3) {
             way if first || way == 0 => {
                 slot.process.stop(STOP)?;
                 "was stopped"
@@ -171,12 +171,12 @@ impl Campaign<'_> {
     /// Chooses a random corruption. Returns `None` if no suitable file exists.
     fn draw(&mut self, copies: &Copies) -> Result<Option<Damage>> {
         static ALL: [Target; TARGETS.len()] = TARGETS;
-        let target = ALL.choose(&mut self.dice).context("targets")?;
-        let manner = *MANNERS.choose(&mut self.dice).context("manners")?;
+        let target = ALL.choose(&mut self.rng).context("targets")?;
+        let manner = *MANNERS.choose(&mut self.rng).context("manners")?;
         let mut files = target.files(&copies.whole)?;
         files.retain(|file| manner != Manner::Stale || copies.older(file).is_some());
-        let dice = StdRng::seed_from_u64(self.dice.random());
-        Ok(files.choose(&mut self.dice).map(|file| Damage { target, manner, file: file.clone(), dice }))
+        let rng = StdRng::seed_from_u64(self.rng.random());
+        Ok(files.choose(&mut self.rng).map(|file| Damage { target, manner, file: file.clone(), rng }))
     }
 
     /// Starts the node on corruption that it must refuse, repairs the file, and then starts it on corruption that it

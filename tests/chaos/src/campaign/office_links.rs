@@ -50,11 +50,11 @@ impl Outage {
 }
 
 /// Fails a link that company-wide rooms depend on, and probes those rooms from every site.
-pub(super) fn fail_link(rig: &Rig, load: &Load, diary: &Diary, one_way: bool, dice: &mut StdRng) -> Result<Outcome> {
+pub(super) fn fail_link(rig: &Rig, load: &Load, diary: &Diary, one_way: bool, rng: &mut StdRng) -> Result<Outcome> {
     let token = rig.issuer.token("owner", &[])?;
     let connecting = ROUTERS.map(|router| Probe::connect(Seat::At(router), &token, load.rooms()));
     let probes = rig.block_on(try_join_all(connecting)).context("connecting the probes")?;
-    let ([from, to], seconds) = (choose_link(rig, dice)?, dice.random_range(DOWN_SECONDS));
+    let ([from, to], seconds) = (choose_link(rig, rng)?, rng.random_range(DOWN_SECONDS));
     let (blocked, link) = match one_way {
         true => (pairs(&hosts(rig, from), &hosts(rig, to)), format!("from {} to {}", SITES[from], SITES[to])),
         false => (both_ways(&hosts(rig, from), &hosts(rig, to)), format!("between {} and {}", SITES[from], SITES[to])),
@@ -72,14 +72,14 @@ pub(super) fn fail_link(rig: &Rig, load: &Load, diary: &Diary, one_way: bool, di
 }
 
 /// Returns two sites in random order. One of them leads a company-wide shard.
-fn choose_link(rig: &Rig, dice: &mut StdRng) -> Result<[usize; 2]> {
+fn choose_link(rig: &Rig, rng: &mut StdRng) -> Result<[usize; 2]> {
     let status = rig.operator.status()?;
     // The id of `meta` is zero.
     let shards = status.shards.iter().filter(|shard| shard.home.is_empty() && hex_id(&shard.id).is_ok_and(|id| id > 0));
     let leaders = shards.filter_map(|shard| status.nodes.iter().find(|node| node.id == shard.leader));
-    let site = rig.slot_at(&leaders.choose(dice).context("no company-wide shard has a leader")?.address)?.site;
-    let mut ends = [site, (site + dice.random_range(1..SITES.len())) % SITES.len()];
-    ends.shuffle(dice);
+    let site = rig.slot_at(&leaders.choose(rng).context("no company-wide shard has a leader")?.address)?.site;
+    let mut ends = [site, (site + rng.random_range(1..SITES.len())) % SITES.len()];
+    ends.shuffle(rng);
     Ok(ends)
 }
 

@@ -114,7 +114,7 @@ impl<'a> Offices<'a> {
 
     /// Injects faults until the count or the time is reached. Then an office's links flap, and the office is destroyed.
     pub(crate) fn run(&mut self, load: &Load, args: &args::Run, seed: u64) -> Result<Faults> {
-        let (rig, faults, mut dice) = (self.rig, Faults::default(), StdRng::seed_from_u64(seed));
+        let (rig, faults, mut rng) = (self.rig, Faults::default(), StdRng::seed_from_u64(seed));
         let until = Instant::now() + Duration::from_secs_f64(args.minutes * 60.0);
         let (shortest, longest) = (*self.seconds.start(), *self.seconds.end());
         let third = (longest - shortest) / 3;
@@ -125,22 +125,22 @@ impl<'a> Offices<'a> {
             let office = |turn: usize| OFFICES[(number / CYCLE.len() + turn) % OFFICES.len()];
             match CYCLE[number % CYCLE.len()] {
                 Step::ShortIsolation => {
-                    let seconds = dice.random_range(shortest..=shortest + third);
+                    let seconds = rng.random_range(shortest..=shortest + third);
                     faults.note("office_cut", &self.cut(load, office(1), seconds, false)?);
                 }
                 Step::LongIsolation => {
-                    let seconds = dice.random_range(longest - third..=longest);
+                    let seconds = rng.random_range(longest - third..=longest);
                     faults.note("office_cut", &self.cut(load, office(0), seconds, false)?);
                 }
-                Step::SingleLink => faults.note("link_down", &fail_link(rig, load, &diary, false, &mut dice)?),
-                Step::OneWay => faults.note("link_one_way", &fail_link(rig, load, &diary, true, &mut dice)?),
-                Step::Flapping => self.flap(office(number), &faults, &mut dice)?,
+                Step::SingleLink => faults.note("link_down", &fail_link(rig, load, &diary, false, &mut rng)?),
+                Step::OneWay => faults.note("link_one_way", &fail_link(rig, load, &diary, true, &mut rng)?),
+                Step::Flapping => self.flap(office(number), &faults, &mut rng)?,
             }
             self.recover(load);
         }
         diary.finish()?;
         // After flapping, the audit log may still say "isolated". Acks must wait for the off-site copy nevertheless.
-        self.flap(OFFICES[0], &faults, &mut dice)?;
+        self.flap(OFFICES[0], &faults, &mut rng)?;
         self.recover(load);
         faults.note("office_burnt", &self.cut(load, OFFICES[0], shortest, true)?);
         rig.block_on(rescue(rig)).context("requesting the forced failover")?;
@@ -152,11 +152,11 @@ impl<'a> Offices<'a> {
     }
 
     /// Takes all links of a site down and up repeatedly. Each outage counts as one fault.
-    fn flap(&mut self, site: usize, faults: &Faults, dice: &mut StdRng) -> Result<()> {
+    fn flap(&mut self, site: usize, faults: &Faults, rng: &mut StdRng) -> Result<()> {
         let (rig, name) = (self.rig, SITES[site]);
         for range in FLAPS.into_iter().take_while(|_| !rig.ending()) {
-            rig.sleep(Duration::from_secs(dice.random_range(FLAP_PAUSE)));
-            let seconds = dice.random_range(range);
+            rig.sleep(Duration::from_secs(rng.random_range(FLAP_PAUSE)));
+            let seconds = rng.random_range(range);
             let (outage, from) = (Outage::isolate(rig, site, seconds)?, rig.journal.now());
             rig.journal.say(format!("the links of {name} flap: down for {seconds} s"));
             rig.sleep(Duration::from_secs(seconds));

@@ -19,7 +19,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Disturb,
     needs: Needs::Clock,
     seconds: 4..=15,
-    draw: |dice, _| Box::new(Clock { shift_s: [-86_400, -60, -2, 2, 60, 3_600][dice.random_range(0..6)] }),
+    draw: |rng, _| Box::new(Clock { shift_s: [-86_400, -60, -2, 2, 60, 3_600][rng.random_range(0..6)] }),
 };
 
 /// Lasts long enough for all of a node's periodic tasks to run with the wrong time.
@@ -28,7 +28,7 @@ pub(super) const AHEAD: Kind = Kind {
     lane: Lane::Disturb,
     needs: Needs::Clock,
     seconds: 60..=150,
-    draw: |dice, _| Box::new(Clock { shift_s: 3_600 * dice.random_range(2..=48) }),
+    draw: |rng, _| Box::new(Clock { shift_s: 3_600 * rng.random_range(2..=48) }),
 };
 
 /// The time allowed for the shift to take effect. libfaketime reads its file once a second, but another fault may pause

@@ -23,7 +23,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Displace,
     needs: Needs::Node,
     seconds: 0..=0,
-    draw: |dice, _| Box::new(Corrupt { dice: StdRng::seed_from_u64(dice.random()), old: vec![] }),
+    draw: |rng, _| Box::new(Corrupt { rng: StdRng::seed_from_u64(rng.random()), old: vec![] }),
 };
 
 /// The number of corruptions. Each is repaired before the next.
@@ -36,7 +36,7 @@ const MEETS: Duration = Duration::from_secs(2);
 const AGE: Duration = Duration::from_secs(2);
 
 struct Corrupt {
-    dice: StdRng,
+    rng: StdRng,
     /// The ids of the nodes that were replaced.
     old: Vec<u64>,
 }
@@ -47,18 +47,18 @@ impl Fault for Corrupt {
         let aside = Aside::new(&rig.paths.root, slot)?;
         aside.keep_older(slot)?;
         rig.sleep(AGE);
-        match self.dice.random() {
+        match self.rng.random() {
             true => slot.process.kill()?,
             false => slot.process.stop(STOP)?,
         }
         let (mut damages, mut refusals) = (0, 0);
         for round in 0..ROUNDS {
-            let manner = MANNERS[(round + self.dice.random_range(0..MANNERS.len())) % MANNERS.len()];
+            let manner = MANNERS[(round + self.rng.random_range(0..MANNERS.len())) % MANNERS.len()];
             let Some((target, path)) = self.pick(slot, manner, &aside)? else { continue };
             let original = aside.original();
             copy(&path, &original)?;
             let older = aside.older(&path);
-            let Some(how) = damage(&path, target, manner, older.as_deref(), &mut self.dice)? else { continue };
+            let Some(how) = damage(&path, target, manner, older.as_deref(), &mut self.rng)? else { continue };
             damages += 1;
             let refused = refuses(rig, slot)?;
             let file = path.strip_prefix(slot.data()).unwrap_or(&path).display();
@@ -87,11 +87,11 @@ impl Corrupt {
     fn pick(&mut self, slot: &Slot, manner: Manner, aside: &Aside) -> Result<Option<(&'static Target, PathBuf)>> {
         static ALL: [Target; TARGETS.len()] = TARGETS;
         let vital: Vec<&Target> = ALL.iter().filter(|target| target.vital).collect();
-        let target = *vital.choose(&mut self.dice).context("targets")?;
+        let target = *vital.choose(&mut self.rng).context("targets")?;
         let files = target.files(&slot.data())?.into_iter().map(|file| slot.data().join(file));
         let fits = |path: &PathBuf| manner != Manner::Stale || aside.older(path).is_some();
         let files: Vec<PathBuf> = files.filter(fits).collect();
-        Ok(files.choose(&mut self.dice).map(|path| (target, path.clone())))
+        Ok(files.choose(&mut self.rng).map(|path| (target, path.clone())))
     }
 }
 

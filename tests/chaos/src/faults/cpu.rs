@@ -12,7 +12,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Disturb,
     needs: Needs::Node,
     seconds: 4..=12,
-    draw: |dice, _| Box::new(Cpu { percent: dice.random_range(5..=20) }),
+    draw: |rng, _| Box::new(Cpu { percent: rng.random_range(5..=20) }),
 };
 
 struct Cpu {

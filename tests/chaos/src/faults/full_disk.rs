@@ -18,7 +18,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Disturb,
     needs: Needs::Node,
     seconds: 4..=15,
-    draw: |dice, _| Box::new(FullDisk { left: [300 << 20, 20 << 20, 0][dice.random_range(0..3)], filler: None }),
+    draw: |rng, _| Box::new(FullDisk { left: [300 << 20, 20 << 20, 0][rng.random_range(0..3)], filler: None }),
 };
 
 /// The time allowed for the node to refuse messages or exit.

@@ -20,7 +20,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Displace,
     needs: Needs::Everything,
     seconds: 0..=0,
-    draw: |dice, _| Box::new(Recovery { lost: dice.random_range(0..1_000), ahead: dice.random(), left: None }),
+    draw: |rng, _| Box::new(Recovery { lost: rng.random_range(0..1_000), ahead: rng.random(), left: None }),
 };
 
 /// The exit code with which `hansard recover` asks for the confirmation word.

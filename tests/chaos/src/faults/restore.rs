@@ -19,7 +19,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Displace,
     needs: Needs::Nothing,
     seconds: 0..=0,
-    draw: |dice, _| Box::new(Restore { ahead: dice.random(), taken: None }),
+    draw: |rng, _| Box::new(Restore { ahead: rng.random(), taken: None }),
 };
 
 /// The number of new backups to wait for, so that the last one started after the wait began. A full backup that was in

@@ -24,8 +24,8 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Displace,
     needs: Needs::Node,
     seconds: 0..=0,
-    draw: |dice, _| {
-        let (of_running, age) = (dice.random(), Duration::from_secs(dice.random_range(10..30)));
+    draw: |rng, _| {
+        let (of_running, age) = (rng.random(), Duration::from_secs(rng.random_range(10..30)));
         Box::new(RestoredFolder { of_running, age, stage: Stage::Whole })
     },
 };

@@ -15,7 +15,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Disturb,
     needs: Needs::Node,
     seconds: 4..=15,
-    draw: |dice, _| Box::new(SlowDisk { writes: dice.random_range(10..=60), device: String::new() }),
+    draw: |rng, _| Box::new(SlowDisk { writes: rng.random_range(10..=60), device: String::new() }),
 };
 
 /// The minimum duration of the test writes. They should take half a second, less the kernel's burst allowance.

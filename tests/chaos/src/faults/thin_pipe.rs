@@ -15,7 +15,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Disturb,
     needs: Needs::Line,
     seconds: 5..=15,
-    draw: |dice, _| Box::new(ThinPipe { kilobits: dice.random_range(200..=2_000) }),
+    draw: |rng, _| Box::new(ThinPipe { kilobits: rng.random_range(200..=2_000) }),
 };
 
 /// Nodes communicate constantly. If no packet is queued in this time, the limit has no effect.

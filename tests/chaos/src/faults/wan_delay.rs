@@ -17,7 +17,7 @@ pub(super) const KIND: Kind = Kind {
     lane: Lane::Disturb,
     needs: Needs::Line,
     seconds: 5..=15,
-    draw: |dice, _| Box::new(WanDelay { delay_ms: dice.random_range(10..=120), carrier: None }),
+    draw: |rng, _| Box::new(WanDelay { delay_ms: rng.random_range(10..=120), carrier: None }),
 };
 
 struct WanDelay {

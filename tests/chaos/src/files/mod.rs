@@ -95,9 +95,9 @@ impl File {
 
 /// Generates the content of a file.
 fn content(number: u64) -> Vec<u8> {
-    let mut dice = StdRng::seed_from_u64(number);
-    let mut content = vec![0; dice.random_range(BYTES)];
-    dice.fill_bytes(&mut content);
+    let mut rng = StdRng::seed_from_u64(number);
+    let mut content = vec![0; rng.random_range(BYTES)];
+    rng.fill_bytes(&mut content);
     content
 }
 
@@ -164,17 +164,17 @@ async fn send(
     sent: Arc<Mutex<Sent>>,
     ledger: Arc<Ledger>,
 ) -> Result<()> {
-    let mut dice = StdRng::seed_from_u64(0);
+    let mut rng = StdRng::seed_from_u64(0);
     for number in 0.. {
         sleep(PAUSE).await;
         if enough.load(Ordering::SeqCst) {
             break;
         }
         let (content, mut wrong) = (content(number), vec![]);
-        let file = upload(&people.sender, &content, &mut dice, &mut wrong).await?;
+        let file = upload(&people.sender, &content, &mut rng, &mut wrong).await?;
         lock(&sent).wrong.extend(wrong);
         let Some(file) = file else { continue };
-        let (room, first) = (&rooms[dice.random_range(0..rooms.len())], dice.random_range(0..ROUTERS));
+        let (room, first) = (&rooms[rng.random_range(0..rooms.len())], rng.random_range(0..ROUTERS));
         let text = &format!("file {number}");
         let send = |id| send_one(&people.sender, id, room, text, &file, first);
         if let Outcome::Acked(seq) = diary.note(room, text, send).await? {
@@ -183,9 +183,9 @@ async fn send(
             lock(&sent).files.push(file);
         }
         // Also download an earlier file.
-        let earlier = lock(&sent).files.iter().rev().nth(dice.random_range(0..8)).cloned();
+        let earlier = lock(&sent).files.iter().rev().nth(rng.random_range(0..8)).cloned();
         if let Some(file) = earlier {
-            let wrong = glance(&people, &file, dice.random_range(0..ROUTERS)).await;
+            let wrong = glance(&people, &file, rng.random_range(0..ROUTERS)).await;
             lock(&sent).wrong.extend(wrong);
         }
     }

@@ -24,13 +24,13 @@ const PATIENCE: Duration = Duration::from_secs(60);
 pub(super) async fn upload(
     token: &str,
     content: &[u8],
-    dice: &mut StdRng,
+    rng: &mut StdRng,
     wrong: &mut Vec<String>,
 ) -> Result<Option<String>> {
     let until = Instant::now() + PATIENCE;
     let length = [("upload-length", content.len().to_string())];
     let begin = || Ask { method: "POST", path: "/v1/files", headers: &length, ..Ask::default() };
-    let Some(begun) = insist(token, begin, 201, dice, until).await? else { return Ok(None) };
+    let Some(begun) = insist(token, begin, 201, rng, until).await? else { return Ok(None) };
     let path = begun.headers.get("location").context("the upload has no location")?;
     let mut progress = Progress::default();
     while progress.acked < content.len() as u64 {
@@ -38,15 +38,15 @@ pub(super) async fn upload(
         let piece = &content[from..content.len().min(from + PIECE)];
         let headers =
             [("upload-offset", from.to_string()), ("content-type", "application/offset+octet-stream".to_owned())];
-        let breaks_after = dice.random_ratio(1, BREAKS).then_some(piece.len() / 2);
+        let breaks_after = rng.random_ratio(1, BREAKS).then_some(piece.len() / 2);
         progress.sent = progress.sent.max((from + piece.len()) as u64);
         let go_on = Ask { method: "PATCH", path, headers: &headers, body: piece, breaks_after };
         let mut answer =
-            ask(dice.random_range(0..ROUTERS), token, go_on).await.ok().filter(|answer| answer.code == 204);
+            ask(rng.random_range(0..ROUTERS), token, go_on).await.ok().filter(|answer| answer.code == 204);
         if answer.is_none() {
             // Only the file store knows how much was stored, and any router can query it.
             let how_far = || Ask { method: "HEAD", path, ..Ask::default() };
-            answer = insist(token, how_far, 200, dice, until).await?;
+            answer = insist(token, how_far, 200, rng, until).await?;
         }
         let Some(answer) = answer else { return Ok(None) };
         if let Err(why) = progress.told(offset(&answer)?) {
@@ -66,10 +66,10 @@ async fn insist<'a>(
     token: &str,
     what: impl Fn() -> Ask<'a>,
     code: u16,
-    dice: &mut StdRng,
+    rng: &mut StdRng,
     until: Instant,
 ) -> Result<Option<Answer>> {
-    let mut router = dice.random_range(0..ROUTERS);
+    let mut router = rng.random_range(0..ROUTERS);
     while Instant::now() < until {
         match ask(router, token, what()).await {
             Ok(answer) if answer.code == code => return Ok(Some(answer)),

@@ -28,13 +28,13 @@ pub(super) async fn run<F: Future<Output = Result<Client, ClientError>>>(
     heads: watch::Receiver<Option<Vec<u64>>>,
     history: Writer,
 ) -> Result<()> {
-    let mut dice = StdRng::seed_from_u64(number as u64);
+    let mut rng = StdRng::seed_from_u64(number as u64);
     let mut cursors = vec![0; rooms.len()];
     let history = Mutex::new(history);
     for visit in 0.. {
         let client = connect(number + visit).await?;
         let stays = number.is_multiple_of(2);
-        let stay = Duration::from_secs(if stays { 3_600 } else { dice.random_range(STAY) });
+        let stay = Duration::from_secs(if stays { 3_600 } else { rng.random_range(STAY) });
         let until = Instant::now() + stay;
         let visits = cursors.iter_mut().enumerate().map(|(room, cursor)| {
             let visit = Visit { room: &rooms[room], number: room, until, heads: &heads, history: &history };

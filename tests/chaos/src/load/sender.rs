@@ -66,7 +66,7 @@ struct Sent {
 impl Sender {
     /// Sends until asked to stop, and then waits until every send has an outcome or has timed out.
     pub(super) async fn run(mut self) -> Result<()> {
-        let mut dice = StdRng::seed_from_u64(self.number as u64);
+        let mut rng = StdRng::seed_from_u64(self.number as u64);
         let mut client = self.seat.connect(&self.token, self.number).await?;
         let mut settlements = client.settlements();
         let (window, burst) = if self.waits { (1, 1) } else { (WINDOW, BURST) };
@@ -90,9 +90,9 @@ impl Sender {
                 settlements = client.settlements();
             }
             for _ in 0..burst {
-                let room = dice.random_range(0..self.rooms.len());
+                let room = rng.random_range(0..self.rooms.len());
                 if under_way.len() < window && self.busy[room] < ROOM_WINDOW {
-                    under_way.push(self.begin(&client, room, count, &mut dice)?);
+                    under_way.push(self.begin(&client, room, count, &mut rng)?);
                     count += 1;
                 }
             }
@@ -125,14 +125,14 @@ impl Sender {
         client: &Client,
         room: usize,
         count: u64,
-        dice: &mut StdRng,
+        rng: &mut StdRng,
     ) -> Result<impl Future<Output = Sent> + use<>> {
         self.busy[room] += 1;
         let id = RequestId::fresh();
         let op = id.to_string();
-        let text = format!("{}.{count} {}", self.number, "x".repeat(dice.random_range(0..160)));
-        let impatient = dice.random_ratio(1, IMPATIENT);
-        let patience = if impatient { Duration::from_millis(dice.random_range(2..200)) } else { PATIENCE };
+        let text = format!("{}.{count} {}", self.number, "x".repeat(rng.random_range(0..160)));
+        let impatient = rng.random_ratio(1, IMPATIENT);
+        let patience = if impatient { Duration::from_millis(rng.random_range(2..200)) } else { PATIENCE };
         let room_id = self.rooms[room].clone();
         let invoked = self.clock.now();
         self.history.line(&Line::Invoke { op: &op, room: &room_id, text: (&*text).into(), at: invoked })?;

@@ -52,7 +52,7 @@ enum Aim {
 impl Writer {
     /// Makes attempts until asked to stop, and then waits until each has an outcome or has timed out.
     pub(super) async fn run(self) -> Result<()> {
-        let mut dice = StdRng::seed_from_u64(self.number as u64);
+        let mut rng = StdRng::seed_from_u64(self.number as u64);
         let mut client = connect(&self.token, self.number).await?;
         let (mut under_way, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
         for count in 0.. {
@@ -70,7 +70,7 @@ impl Writer {
                 client = connect(&self.token, count).await?;
             }
             // Allow one attempt per conversation, so that an unavailable shard does not block the others.
-            if let Some(next) = self.draw(count, &mut dice).filter(|next| busy.insert(next.place)) {
+            if let Some(next) = self.draw(count, &mut rng).filter(|next| busy.insert(next.place)) {
                 under_way.push(self.try_it(client.clone(), next));
             }
         }
@@ -82,16 +82,16 @@ impl Writer {
     }
 
     /// Chooses an attempt against the previous, current or next ban.
-    fn draw(&self, count: usize, dice: &mut StdRng) -> Option<Next> {
+    fn draw(&self, count: usize, rng: &mut StdRng) -> Option<Next> {
         let told = self.seen.told();
         let newest = told.changes.len().checked_sub(1)?;
-        let ban = (newest + dice.random_range(0..3)).saturating_sub(1);
-        if dice.random_ratio(1, TALKS) && ban < NEW_TALKS {
+        let ban = (newest + rng.random_range(0..3)).saturating_sub(1);
+        if rng.random_ratio(1, TALKS) && ban < NEW_TALKS {
             let other = told.apart.get(ban)?.clone();
             let (place, text) = (self.rooms.len() + ban * super::WRITERS + self.number, format!("hello {count}"));
             return Some(Next { ban, place, aim: Aim::Talk(other), text });
         }
-        let place = dice.random_range(0..self.rooms.len());
+        let place = rng.random_range(0..self.rooms.len());
         let text = format!("a {} of {count}", word(ban));
         Some(Next { ban, place, aim: Aim::Room(self.rooms[place].clone()), text })
     }
