@@ -66,9 +66,9 @@ impl Load {
         let follower = runtime.spawn(follow(listener, rooms.clone(), known, history));
         let senders = clients.enumerate().map(|(number, client)| {
             let history = Writer::create(histories, Kind::Client, &format!("sender{number}"))?;
-            let dice = StdRng::seed_from_u64(seed.wrapping_add(number as u64));
+            let rng = StdRng::seed_from_u64(seed.wrapping_add(number as u64));
             let room = rooms[number % ROOMS].clone();
-            let sender = Sender { number, client, room, tally: tally.clone(), start, dice, history };
+            let sender = Sender { number, client, room, tally: tally.clone(), start, rng, history };
             Ok(runtime
                 .spawn(async move { sender.run().await.inspect_err(|error| eprintln!("sender{number}: {error:#}")) }))
         });
@@ -149,7 +149,7 @@ struct Sender {
     room: String,
     tally: Arc<Tally>,
     start: Instant,
-    dice: StdRng,
+    rng: StdRng,
     history: Writer,
 }
 
@@ -161,16 +161,16 @@ impl Sender {
             }
             let id = RequestId::fresh();
             let (op, text) =
-                (id.to_string(), format!("{}.{count} {}", self.number, "x".repeat(self.dice.random_range(0..200))));
+                (id.to_string(), format!("{}.{count} {}", self.number, "x".repeat(self.rng.random_range(0..200))));
             self.history.line(&Line::Invoke { op: &op, room: &self.room, text: (&*text).into(), at: self.now() })?;
             let seq = self.insist(id, &text).await?.seq;
             self.history.line(&Line::Ack { op: &op, seq, at: self.now() })?;
-            if self.dice.random_ratio(1, AGAIN) {
+            if self.rng.random_ratio(1, AGAIN) {
                 let again = self.insist(id, &text).await?.seq;
                 ensure!(again == seq, "{op} was acked at {seq}, and at {again} when it was sent again");
             }
             self.tally.acked[self.number].fetch_add(1, Ordering::SeqCst);
-            let pause = Duration::from_millis(self.dice.random_range(PAUSE_MS));
+            let pause = Duration::from_millis(self.rng.random_range(PAUSE_MS));
             sleep(if self.tally.slow.load(Ordering::SeqCst) { SLOW } else { pause }).await;
         }
         self.history.finish()

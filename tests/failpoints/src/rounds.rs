@@ -26,15 +26,15 @@ impl Run {
     /// Fires a trigger on a random server, and checks that the server restarts and that messages are acked again.
     pub(crate) fn round(&mut self, scene: Scene, order: Order) -> Result<()> {
         let server = match scene {
-            Scene::Router => router(self.dice.random_range(0..ROUTERS)),
-            _ => self.dice.random_range(0..FOUNDERS),
+            Scene::Router => router(self.rng.random_range(0..ROUTERS)),
+            _ => self.rng.random_range(0..FOUNDERS),
         };
         if scene == Scene::Full {
             self.cluster.servers[server].kill()?;
             self.obeys_at_start(server, &order)?;
             return self.back(server);
         }
-        let after = if scene == Scene::Talk { self.dice.random_range(0..AFTER) } else { 0 };
+        let after = if scene == Scene::Talk { self.rng.random_range(0..AFTER) } else { 0 };
         let order = Order { after, ..order };
         self.cluster.servers[server].tell(&[order])?;
         self.obeys(server, &order, scene)?;
@@ -70,14 +70,14 @@ impl Run {
             Scene::Lead => self.have_lead(server, |name| name != "meta"),
             Scene::Enroll => {
                 self.have_lead(server, |name| name == "meta")?;
-                let stranger = self.cluster.token(&format!("stranger{}", self.dice.random::<u64>()))?;
+                let stranger = self.cluster.token(&format!("stranger{}", self.rng.random::<u64>()))?;
                 let enrolled = self.cluster.runtime.spawn(Cluster::connect(stranger.clone(), 0));
                 self.strangers.push((stranger, enrolled));
                 Ok(())
             }
             // After a crash, all clients may have moved to the other router and stay there.
             Scene::Router => {
-                let stranger = self.cluster.token(&format!("stranger{}", self.dice.random::<u64>()))?;
+                let stranger = self.cluster.token(&format!("stranger{}", self.rng.random::<u64>()))?;
                 if let Some(load) = &self.load {
                     load.visit(&self.cluster, stranger, server - router(0));
                 }
@@ -85,10 +85,10 @@ impl Run {
             }
             Scene::HandOver => {
                 let places = self.cluster.places()?;
-                let place = places.choose(&mut self.dice).context("there are shards")?;
+                let place = places.choose(&mut self.rng).context("there are shards")?;
                 let others: Vec<usize> =
                     place.voters.iter().copied().filter(|to| *to != server && Some(*to) != place.leader).collect();
-                match others.choose(&mut self.dice) {
+                match others.choose(&mut self.rng) {
                     Some(to) => self.cluster.hand_over(&place.id, *to),
                     None => Ok(()),
                 }
@@ -116,7 +116,7 @@ impl Run {
         let places = self.cluster.places()?;
         let may_lead = |place: &&Place| kind(&place.name) && place.voters.contains(&node) && place.leader != Some(node);
         let others: Vec<&Place> = places.iter().filter(may_lead).collect();
-        match others.choose(&mut self.dice) {
+        match others.choose(&mut self.rng) {
             Some(place) => self.cluster.hand_over(&place.id, node),
             None => Ok(()),
         }
@@ -163,7 +163,7 @@ impl Run {
     /// Fires the startup triggers that remain because there were too few crashes.
     pub(crate) fn starts(&mut self) -> Result<()> {
         while !self.starts.is_empty() {
-            let node = self.dice.random_range(0..FOUNDERS);
+            let node = self.rng.random_range(0..FOUNDERS);
             self.cluster.servers[node].kill()?;
             self.stumble(node)?;
             self.back(node)?;

@@ -26,7 +26,7 @@ pub(crate) struct Run {
     pub(crate) orders: Vec<Order>,
     /// The triggers for a restart after a kill or crash that have not fired yet.
     pub(crate) starts: Vec<Order>,
-    pub(crate) dice: StdRng,
+    pub(crate) rng: StdRng,
     /// The tokens of new users, and the tasks that connect them for the first time.
     pub(crate) strangers: Vec<(String, JoinHandle<Result<Client, ClientError>>)>,
     /// Whether the joiner has removed the replica that moved away from it.
@@ -42,16 +42,16 @@ pub(crate) fn run(args: &Args) -> Result<ExitCode> {
     let directory = tempfile::Builder::new().prefix("hansard-failpoints").tempdir()?;
     let cluster = Cluster::make(&args.hansard, directory.path())?;
     let orders = plan::orders(&args.only)?;
-    let mut dice = StdRng::seed_from_u64(args.seed);
+    let mut rng = StdRng::seed_from_u64(args.seed);
     let mut starts = plan::of(&orders, Scene::Start);
-    starts.shuffle(&mut dice);
+    starts.shuffle(&mut rng);
     let whole = args.only.is_empty();
     let mut run = Run {
         cluster,
         load: None,
         orders,
         starts,
-        dice,
+        rng,
         strangers: vec![],
         left: false,
         start: Instant::now(),
@@ -97,7 +97,7 @@ impl Run {
         let scenes = [Scene::Talk, Scene::Lead, Scene::Enroll, Scene::HandOver, Scene::Router, Scene::Full];
         let mut orders: Vec<(Scene, Order)> =
             scenes.into_iter().flat_map(|scene| of(scene).into_iter().map(move |order| (scene, order))).collect();
-        orders.shuffle(&mut self.dice);
+        orders.shuffle(&mut self.rng);
         for (scene, order) in orders {
             self.look_after_joiner()?;
             self.round(scene, order)?;

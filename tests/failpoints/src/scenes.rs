@@ -165,7 +165,7 @@ impl Run {
 
     /// A lagging node installs snapshots, with a crash at every fail point. Then its leader crashes while sending one.
     pub(crate) fn behind(&mut self) -> Result<()> {
-        let node = self.dice.random_range(0..FOUNDERS);
+        let node = self.rng.random_range(0..FOUNDERS);
         let mut down = false;
         for order in plan::of(&self.orders, Scene::Behind) {
             // A node that crashed is still as far behind in all shards but one.
@@ -299,12 +299,12 @@ impl Run {
         let places = self.cluster.places()?;
         let led = places.iter().filter(|place| place.name != "meta" && place.voters.contains(&node));
         let leaders = led.filter_map(|place| place.leader).filter(|leader| *leader != node && *leader < FOUNDERS);
-        leaders.choose(&mut self.dice).context("no initial node leads a shard in which the node votes")
+        leaders.choose(&mut self.rng).context("no initial node leads a shard in which the node votes")
     }
 
     /// A leader appends entries that no other node receives, and returns after the others have continued without it.
     pub(crate) fn overruled(&mut self) -> Result<()> {
-        let node = self.dice.random_range(0..FOUNDERS);
+        let node = self.rng.random_range(0..FOUNDERS);
         for order in plan::of(&self.orders, Scene::Overruled) {
             let until = Instant::now() + PATIENCE;
             loop {
