@@ -14,26 +14,26 @@ pub(crate) const MAX_INPUT: usize = 64 << 10;
 const MAX_STEPS: usize = 6;
 
 /// Returns a randomly chosen seed input with random mutations.
-pub(crate) fn mutated(target: &Target, seeds: &[Vec<u8>], dice: &mut Dice) -> Vec<u8> {
-    let mut input = dice.one_of(seeds).clone();
-    for _ in 0..=dice.small(MAX_STEPS - 1) {
-        let other = dice.one_of(seeds);
-        step(target.shape, &mut input, other, dice);
+pub(crate) fn mutated(target: &Target, seeds: &[Vec<u8>], rng: &mut Dice) -> Vec<u8> {
+    let mut input = rng.one_of(seeds).clone();
+    for _ in 0..=rng.small(MAX_STEPS - 1) {
+        let other = rng.one_of(seeds);
+        step(target.shape, &mut input, other, rng);
         input.truncate(MAX_INPUT);
     }
     if let Some(seal) = target.seal
-        && !dice.one_in(8)
+        && !rng.one_in(8)
     {
         seal(&mut input);
     }
     input
 }
 
-fn step(shape: Shape, input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
+fn step(shape: Shape, input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
     match shape {
-        Shape::Protobuf if !dice.one_in(3) => protobuf::step(input, other, dice),
-        Shape::Text(words) if !dice.one_in(4) => text::step(input, words, dice),
-        Shape::Bytes if dice.one_in(2) => numbers::step(input, dice),
-        _ => bytes::step(input, other, dice),
+        Shape::Protobuf if !rng.one_in(3) => protobuf::step(input, other, rng),
+        Shape::Text(words) if !rng.one_in(4) => text::step(input, words, rng),
+        Shape::Bytes if rng.one_in(2) => numbers::step(input, rng),
+        _ => bytes::step(input, other, rng),
     }
 }

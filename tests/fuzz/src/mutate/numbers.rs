@@ -3,18 +3,18 @@
 use crate::rng::Dice;
 
 /// Applies one random mutation.
-pub(super) fn step(input: &mut Vec<u8>, dice: &mut Dice) {
-    let Some(range) = dice.range(input.len()) else { return };
+pub(super) fn step(input: &mut Vec<u8>, rng: &mut Dice) {
+    let Some(range) = rng.range(input.len()) else { return };
     let at = range.start;
-    let value = interesting(input.len(), dice);
-    if dice.one_in(3) {
-        let varint = varint(value, dice);
-        let until = (at + 1 + dice.below(2)).min(input.len());
+    let value = interesting(input.len(), rng);
+    if rng.one_in(3) {
+        let varint = varint(value, rng);
+        let until = (at + 1 + rng.below(2)).min(input.len());
         input.splice(at..until, varint);
         return;
     }
-    let width = *dice.one_of(&[1_usize, 2, 4, 8]);
-    let bytes = match dice.one_in(4) {
+    let width = *rng.one_of(&[1_usize, 2, 4, 8]);
+    let bytes = match rng.one_in(4) {
         true => value.to_le_bytes()[..width].to_vec(),
         false => value.to_be_bytes()[8 - width..].to_vec(),
     };
@@ -23,31 +23,31 @@ pub(super) fn step(input: &mut Vec<u8>, dice: &mut Dice) {
 }
 
 /// Returns a boundary value, a number near a power of two or near the input's length, or a random number.
-fn interesting(len: usize, dice: &mut Dice) -> u64 {
-    let near = (dice.below(9) as u64).wrapping_sub(4);
-    match dice.below(6) {
+fn interesting(len: usize, rng: &mut Dice) -> u64 {
+    let near = (rng.below(9) as u64).wrapping_sub(4);
+    match rng.below(6) {
         0 => near,
         1 => (len as u64).wrapping_add(near),
-        2 => (1_u64 << dice.below(64)).wrapping_add(near),
-        3 => *dice.one_of(&[u64::MAX, i64::MAX as u64, i64::MIN as u64, u64::from(u32::MAX), u64::from(u16::MAX), 0]),
-        4 => dice.below(256) as u64,
-        _ => dice.number(),
+        2 => (1_u64 << rng.below(64)).wrapping_add(near),
+        3 => *rng.one_of(&[u64::MAX, i64::MAX as u64, i64::MIN as u64, u64::from(u32::MAX), u64::from(u16::MAX), 0]),
+        4 => rng.below(256) as u64,
+        _ => rng.number(),
     }
 }
 
 /// Encodes a varint, sometimes with padding that makes it overlong or invalid.
-pub(super) fn varint(mut value: u64, dice: &mut Dice) -> Vec<u8> {
+pub(super) fn varint(mut value: u64, rng: &mut Dice) -> Vec<u8> {
     let mut out = Vec::new();
     while value >= 0x80 {
         out.push(value as u8 | 0x80);
         value >>= 7;
     }
     out.push(value as u8);
-    if dice.one_in(8) {
+    if rng.one_in(8) {
         let last = out.len() - 1;
         out[last] |= 0x80;
-        out.extend(std::iter::repeat_n(0x80, dice.below(10)));
-        out.push(dice.byte() & 1);
+        out.extend(std::iter::repeat_n(0x80, rng.below(10)));
+        out.push(rng.byte() & 1);
     }
     out
 }

@@ -13,51 +13,51 @@ struct Field {
 }
 
 /// Applies one random mutation to the message or to a nested message.
-pub(super) fn step(input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
+pub(super) fn step(input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
     let fields = fields(input);
     if fields.is_empty() {
-        return bytes::step(input, other, dice);
+        return bytes::step(input, other, rng);
     }
-    let field = dice.one_of(&fields);
+    let field = rng.one_of(&fields);
     if let Some(content) = &field.content
-        && !dice.one_in(3)
+        && !rng.one_in(3)
     {
         let mut inner = input[content.clone()].to_vec();
-        step(&mut inner, other, dice);
+        step(&mut inner, other, rng);
         return replace(input, field, content, &inner);
     }
-    match dice.below(6) {
+    match rng.below(6) {
         0 => drop(input.drain(field.whole.clone())),
-        1 => double(input, field, dice),
+        1 => double(input, field, rng),
         2 => {
             let taken = input.drain(field.whole.clone()).collect::<Vec<u8>>();
             input.extend(taken);
         }
-        3 => retag(input, field, dice),
-        4 => nest(input, field, dice),
-        _ => adopt(input, other, dice),
+        3 => retag(input, field, rng),
+        4 => nest(input, field, rng),
+        _ => adopt(input, other, rng),
     }
 }
 
 /// Appends copies of the field, sometimes very many.
-fn double(input: &mut Vec<u8>, field: &Field, dice: &mut Dice) {
+fn double(input: &mut Vec<u8>, field: &Field, rng: &mut Dice) {
     let whole = input[field.whole.clone()].to_vec();
-    let times = if dice.one_in(16) { dice.small(MAX_INPUT / whole.len()) } else { 1 + dice.below(2) };
+    let times = if rng.one_in(16) { rng.small(MAX_INPUT / whole.len()) } else { 1 + rng.below(2) };
     input.extend(whole.repeat(times));
 }
 
 /// Changes the field's number and wire type.
-fn retag(input: &mut Vec<u8>, field: &Field, dice: &mut Dice) {
-    let number = if dice.one_in(4) { dice.number() >> dice.below(64) } else { 1 + dice.below(24) as u64 };
-    let tag = numbers::varint(number << 3 | dice.below(8) as u64, dice);
+fn retag(input: &mut Vec<u8>, field: &Field, rng: &mut Dice) {
+    let number = if rng.one_in(4) { rng.number() >> rng.below(64) } else { 1 + rng.below(24) as u64 };
+    let tag = numbers::varint(number << 3 | rng.below(8) as u64, rng);
     input.splice(field.whole.start..=field.whole.start, tag);
 }
 
 /// Wraps the field in many levels of itself.
-fn nest(input: &mut Vec<u8>, field: &Field, dice: &mut Dice) {
+fn nest(input: &mut Vec<u8>, field: &Field, rng: &mut Dice) {
     let tag = input[field.whole.start];
     let mut inner = input[field.whole.clone()].to_vec();
-    for _ in 0..1 << dice.below(9) {
+    for _ in 0..1 << rng.below(9) {
         let mut outer = vec![tag & !7 | 2];
         put_length(&mut outer, inner.len());
         if outer.len() + inner.len() > MAX_INPUT {
@@ -70,10 +70,10 @@ fn nest(input: &mut Vec<u8>, field: &Field, dice: &mut Dice) {
 }
 
 /// Appends a field from another input.
-fn adopt(input: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
+fn adopt(input: &mut Vec<u8>, other: &[u8], rng: &mut Dice) {
     let theirs = fields(other);
     if !theirs.is_empty() {
-        input.extend_from_slice(&other[dice.one_of(&theirs).whole.clone()]);
+        input.extend_from_slice(&other[rng.one_of(&theirs).whole.clone()]);
     }
 }
 

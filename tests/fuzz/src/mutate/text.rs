@@ -50,45 +50,45 @@ const PIECES: [&str; 20] = [
 ];
 
 /// Applies one random mutation.
-pub(super) fn step(input: &mut Vec<u8>, words: &[&str], dice: &mut Dice) {
+pub(super) fn step(input: &mut Vec<u8>, words: &[&str], rng: &mut Dice) {
     let tokens = tokens(input);
-    let Some(token) = (!tokens.is_empty()).then(|| dice.one_of(&tokens).clone()) else {
-        input.extend_from_slice(dice.one_of(&PIECES).as_bytes());
+    let Some(token) = (!tokens.is_empty()).then(|| rng.one_of(&tokens).clone()) else {
+        input.extend_from_slice(rng.one_of(&PIECES).as_bytes());
         return;
     };
-    let other = input[dice.one_of(&tokens).clone()].to_vec();
-    match dice.below(9) {
+    let other = input[rng.one_of(&tokens).clone()].to_vec();
+    match rng.below(9) {
         0 => drop(input.drain(token)),
         1 => drop(input.splice(token, other)),
         2 => drop(input.splice(token.end..token.end, other)),
-        3 => drop(input.splice(token, dice.one_of(&NUMBERS).bytes())),
-        4 => drop(input.splice(token.start..token.start, dice.one_of(&PIECES).bytes())),
-        5 if !words.is_empty() => drop(input.splice(token, dice.one_of(words).bytes())),
-        6 => nest(input, token, dice),
-        7 => lengthen(input, token, dice),
-        _ => double_between(input, token, dice),
+        3 => drop(input.splice(token, rng.one_of(&NUMBERS).bytes())),
+        4 => drop(input.splice(token.start..token.start, rng.one_of(&PIECES).bytes())),
+        5 if !words.is_empty() => drop(input.splice(token, rng.one_of(words).bytes())),
+        6 => nest(input, token, rng),
+        7 => lengthen(input, token, rng),
+        _ => double_between(input, token, rng),
     }
 }
 
 /// Wraps a token in one or many pairs of brackets.
-fn nest(input: &mut Vec<u8>, token: Range<usize>, dice: &mut Dice) {
-    let depth = 1 << dice.below(12);
-    let (open, close) = *dice.one_of(&[("[", "]"), ("{\"a\":", "}"), ("(", ")")]);
+fn nest(input: &mut Vec<u8>, token: Range<usize>, rng: &mut Dice) {
+    let depth = 1 << rng.below(12);
+    let (open, close) = *rng.one_of(&[("[", "]"), ("{\"a\":", "}"), ("(", ")")]);
     let inner = input[token.clone()].to_vec();
     let nested = [open.repeat(depth).as_bytes(), &inner, close.repeat(depth).as_bytes()].concat();
     input.splice(token, nested);
 }
 
 /// Repeats a token many times.
-fn lengthen(input: &mut Vec<u8>, token: Range<usize>, dice: &mut Dice) {
+fn lengthen(input: &mut Vec<u8>, token: Range<usize>, rng: &mut Dice) {
     let piece = input[token.clone()].to_vec();
-    let times = dice.small(MAX_INPUT / piece.len());
+    let times = rng.small(MAX_INPUT / piece.len());
     input.splice(token, piece.repeat(times.max(1)));
 }
 
 /// Duplicates a span that starts at a token, such as a key and its value.
-fn double_between(input: &mut Vec<u8>, token: Range<usize>, dice: &mut Dice) {
-    let until = (token.end + dice.small(64)).min(input.len());
+fn double_between(input: &mut Vec<u8>, token: Range<usize>, rng: &mut Dice) {
+    let until = (token.end + rng.small(64)).min(input.len());
     let piece = input[token.start..until].to_vec();
     input.splice(until..until, piece);
 }
