@@ -122,7 +122,7 @@ pub(crate) fn damage(
         }
         Manner::Stale => {
             copy(older.context("there is no older copy")?, path)?;
-            "as it was before".to_owned()
+            "rolled back".to_owned()
         }
     }))
 }

@@ -57,7 +57,7 @@ impl Stream<'_> {
                 *cursor = seq;
                 let is_given_up = self.rooms.is_skipped(room, seq, seq);
                 let what = match self.rooms.at(room, seq) {
-                    _ if seq != before + 1 => "is out of turn",
+                    _ if seq != before + 1 => "is out of order",
                     Some(entry) if entry.digest == digest(text.as_bytes()) => return Ok(()),
                     Some(_) => "differs from the audit log",
                     None if is_given_up => return Ok(()),

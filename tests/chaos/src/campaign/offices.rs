@@ -186,7 +186,7 @@ impl<'a> Offices<'a> {
         self.history.finish()
     }
 
-    /// Isolates a site for `seconds`, and then destroys it if `burnt` is set. Each room stays reachable from some
+    /// Isolates a site for `seconds`, and then destroys it if `destroy_after` is set. Each room stays reachable from some
     /// router, so each must accept messages meanwhile.
     fn cut(&mut self, load: &Load, site: usize, seconds: u64, burnt: bool) -> Result<Outcome> {
         let rig = self.rig;
