@@ -77,7 +77,7 @@ pub(crate) struct Rig {
     pub(crate) operator: Operator,
     /// The number of times that all nodes have changed their addresses.
     changes: AtomicUsize,
-    /// See [`ending`](Self::ending) and [`stopping`](Self::stopping).
+    /// See [`Self::is_ending`] and [`Self::is_aborted`].
     signals: Signals,
 }
 

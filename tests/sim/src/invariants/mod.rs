@@ -2,7 +2,7 @@
 //!
 //! Other invariants are checked during the run:
 //!
-//! - [`crate::machine`], [`crate::keeper`] and [`crate::leaders`]: synced data survives a restart. A node refuses to
+//! - [`crate::machine`], [`crate::supervisor`] and [`crate::leaders`]: synced data survives a restart. A node refuses to
 //!   start only with damaged or outdated data, and always with outdated data. A process exits after a disk error. No id
 //!   is reused, nothing panics, and each term has one leader.
 //! - [`crate::votes`]: no vote is forgotten.
