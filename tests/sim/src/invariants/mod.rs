@@ -2,9 +2,9 @@
 //!
 //! Other invariants are checked during the run:
 //!
-//! - [`crate::machine`], [`crate::supervisor`] and [`crate::leaders`]: synced data survives a restart. A node refuses to
-//!   start only with damaged or outdated data, and always with outdated data. A process exits after a disk error. No id
-//!   is reused, nothing panics, and each term has one leader.
+//! - [`crate::machine`], [`crate::supervisor`] and [`crate::leaders`]: synced data survives a restart. A node refuses
+//!   to start only with damaged or outdated data, and always with outdated data. A process exits after a disk error. No
+//!   id is reused, nothing panics, and each term has one leader.
 //! - [`crate::votes`]: no vote is forgotten.
 //! - [`crate::remains`]: a recovery finds all surviving data, and reports where some may be missing.
 
