@@ -187,7 +187,7 @@ impl Keeper {
             (state.doomed.is_some(), refused, state.damaged, state.outdated)
         };
         if !doomed && machine.disk().struck() + machine.engine().struck() > 0 {
-            self.findings.add("ends_on_errors", &format!("node{node} goes on after its disk has failed"));
+            self.findings.add("ends_on_errors", &format!("node{node} keeps running after its disk has failed"));
             let back = now + self.pause();
             self.end(sim, node, false, back);
         } else if let Some(why) = refused {
@@ -198,7 +198,7 @@ impl Keeper {
             let back = now + self.pause();
             self.lose(sim, node, back);
         } else if outdated.is_some() && self.is_overdue(node, now) {
-            let what = format!("node{node} goes on, with the disk of a node that is {outdated:?}");
+            let what = format!("node{node} keeps running with the disk of a node that is {outdated:?}");
             self.findings.add("outdated_turned_away", &what);
             let back = now + self.pause();
             self.lose(sim, node, back);

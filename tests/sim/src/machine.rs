@@ -243,7 +243,7 @@ impl Machine {
         match hansard_node::run(config, seams).await {
             Ok(handle) => {
                 let why = handle.misplaced().await;
-                note(&format!("node must not go on: {why}"));
+                note(&format!("node must stop: {why}"));
                 match why.contains("feature level") {
                     // An administrator follows the error's advice, and upgrades the node.
                     true => self.exchange(why),
@@ -294,7 +294,7 @@ impl Machine {
                     // In production the process exits here, so nothing more may reach the disk.
                     dying.kill();
                     state.doomed = Some(what.to_owned());
-                    note(&format!("storage failed, the process ends: {what}"));
+                    note(&format!("storage failed, the process exits: {what}"));
                 }
             }),
         };

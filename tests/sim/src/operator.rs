@@ -79,7 +79,7 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
                 stir(&client, &status, &mut left, &mut rng).await;
             }
         } else if calm && whole && !orders.borrow().content {
-            note("the cluster is whole");
+            note("the cluster is healthy");
             orders.borrow_mut().content = true;
         }
         if orders.borrow().content && whole {

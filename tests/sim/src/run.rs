@@ -185,7 +185,7 @@ impl Run<'_> {
         self.until("all erasures are acknowledged", LIVENESS, |run| {
             Ok(run.history.with(|inner| inner.erasures.has_stopped))
         })?;
-        self.until("the cluster is whole", LIVENESS, |run| Ok(run.orders.borrow().content))?;
+        self.until("the cluster is healthy", LIVENESS, |run| Ok(run.orders.borrow().content))?;
         self.settle()
     }
 

@@ -78,7 +78,7 @@ impl Faults {
         let place = if self.rng.random() { newest_entry(machine, dice) } else { self.old_byte(machine, dice) };
         let Some((segment, at)) = place else { return };
         let bit = (dice % 8) as u8;
-        note(&format!("FAULT a bit of {segment} of node{node} flips at {at}, and its process ends"));
+        note(&format!("FAULT a bit of {segment} of node{node} flips at {at}, and its process exits"));
         machine.disk().flip_bit(&segment, at, bit);
         keeper.machines[node].state().damaged = true;
         keeper.end(sim, node, false, back);

@@ -176,7 +176,7 @@ impl Faults {
     }
 
     fn mend(&self, sim: &mut Sim<'_>, keeper: &Keeper, broken: &Broken) {
-        note(&format!("MEND {broken:?}"));
+        note(&format!("REPAIR {broken:?}"));
         match broken {
             Broken::Router(router) => sim.bounce(crate::layout::router_name(*router)),
             Broken::Cut(a, b) => sim.repair(a.as_str(), b.as_str()),

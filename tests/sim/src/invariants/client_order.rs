@@ -14,7 +14,7 @@ pub(super) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
         let Some((_, entry)) = places.first() else { continue };
         let before = last.get(&(done.client, done.room.as_str()));
         if before.is_some_and(|(acked, seq)| *acked < done.begun && entry.seq <= *seq) {
-            wrong.push(format!("{done:?} came before an earlier deed of the same person, at {before:?}"));
+            wrong.push(format!("{done:?} came before an earlier operation of the same user, at {before:?}"));
         }
         last.insert((done.client, &done.room), (*ended, entry.seq));
     }

@@ -14,7 +14,7 @@ pub(super) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
         for entry in held.entries.iter().filter(|entry| entry.kind != Kind::RoomCreated) {
             let deed = deeds.get(entry.request.as_str());
             if !deed.is_some_and(|done| done.room == *room && is_effect(done, entry, history)) {
-                wrong.push(format!("nobody did what {room} has as {entry:?}"));
+                wrong.push(format!("no operation explains this entry of {room}: {entry:?}"));
             }
         }
     }

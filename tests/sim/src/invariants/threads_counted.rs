@@ -11,7 +11,7 @@ pub(super) fn check(_: &History, evidence: &Evidence) -> Vec<String> {
             let replies = room.entries.iter().filter(|entry| entry.kind == Kind::Reply && entry.target == Some(*root));
             let seen = replies.filter(|entry| !entry.redacted && room.sees(person, entry.seq)).count() as u64;
             if *told != seen {
-                wrong.push(format!("{person} is told of {told} replies to {root} in {id}, and sees {seen}"));
+                wrong.push(format!("{person} gets a count of {told} replies to {root} in {id}, and sees {seen}"));
             }
         }
     }

@@ -98,7 +98,7 @@ async fn revoke(operator: &Client, index: usize, history: &History, diary: &Diar
     let person = history.with(|inner| inner.people[&index].clone());
     let is_late = || diary.with(|notes| notes.cut_to.is_some());
     let cut = async || operator.cut_person(&person, "the laptop was stolen").await.map(drop);
-    if insist(&format!("cut off person{index}"), is_late, cut).await {
+    if insist(&format!("suspend person{index}"), is_late, cut).await {
         diary.with(|notes| notes.revoked.insert(index, now()));
     }
 }
@@ -115,18 +115,18 @@ async fn rescue(story: Story, [first, second]: [&Client; 2], diary: &Diary) {
     };
     let is_begun = async || first.cluster_status().await.is_ok_and(|status| !status.rescues.is_empty());
     while let Err(error) = agree().await {
-        note(&format!("OPERATOR rescue: {error}"));
+        note(&format!("OPERATOR forced failover: {error}"));
         sleep(PAUSE).await;
         // The approval may have succeeded, and its response been lost.
         if is_begun().await {
             break;
         }
     }
-    note("OPERATOR rescue");
+    note("OPERATOR forced failover");
     while !first.cluster_status().await.is_ok_and(|status| !status.unconfirmed && status.rescues.is_empty()) {
         sleep(PAUSE).await;
     }
-    note("the rescue is done");
+    note("the forced failover is done");
     if story.survivors != Survivors::Devices {
         recover_from_disks(story, diary).await;
     }

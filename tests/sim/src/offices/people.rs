@@ -251,7 +251,7 @@ impl Session {
             let Some(client) = self.client().await else { continue };
             match enter_branch(&client, &origin, "").await {
                 Ok(branch) => {
-                    note(&format!("talks on in {branch}, a branch of {origin}"));
+                    note(&format!("continues in {branch}, a branch of {origin}"));
                     self.diary.with(|notes| notes.branches.insert(branch.clone()));
                     return self.talk(branch).await;
                 }

@@ -59,7 +59,7 @@ impl<'a> Play<'a> {
         self.diary.with(|notes| notes.connected.push(Duration::ZERO..self.run.sim.elapsed()));
         self.break_links()?;
         let from = self.run.sim.elapsed();
-        note("FAULT the office is cut off");
+        note("FAULT the office is partitioned");
         self.diary.with(|notes| (notes.cut_from, notes.alone_at) = (Some(from), None));
         self.set_line(&hosts::all(self.story), false);
         if self.story.length > TROUBLE {
@@ -173,10 +173,10 @@ impl<'a> Play<'a> {
     fn end_cut(&mut self) {
         self.diary.with(|notes| notes.cut_to = Some(self.run.sim.elapsed()));
         if self.story.ending == Ending::Rejoin {
-            note("MEND the line is back");
+            note("REPAIR the WAN link is up");
             return self.set_line(&hosts::all(self.story), true);
         }
-        note("FAULT the office burns; its people go on from home");
+        note("FAULT the office is destroyed; its users continue from home");
         for node in hosts::nodes(self.story, true) {
             if self.story.survivors != Survivors::Devices {
                 let disk = self.run.keeper.machines[node].remains(self.rng.random());
@@ -206,10 +206,10 @@ impl<'a> Play<'a> {
         self.correct_clocks();
         self.run.history.with(|inner| inner.features.must_stop = true);
         if self.story.ending != Ending::Rejoin {
-            self.run.until("the office is rescued", LIVENESS, |_| Ok(diary.with(|notes| notes.is_rescued)))?;
+            self.run.until("the office is failed over", LIVENESS, |_| Ok(diary.with(|notes| notes.is_rescued)))?;
         }
         let rooms = diary.with(|notes| TALKS.map(|place| notes.rooms[&place].clone()));
-        self.run.until("everybody talks in all rooms again", LIVENESS, |run| {
+        self.run.until("all users write in all rooms again", LIVENESS, |run| {
             let talks = |client, room: &String| {
                 run.history.with(|inner| {
                     let mut since = inner.done.iter().rev().take_while(|done| done.begun > to);
@@ -218,19 +218,19 @@ impl<'a> Play<'a> {
             };
             Ok((0..=PATIENT).all(|client| rooms.iter().all(|room| talks(client, room))))
         })?;
-        note("everybody talks again");
+        note("all users write again");
         self.run
             .until("every provisional ack is settled", LIVENESS, |_| Ok(diary.with(|notes| notes.unsettled == 0)))?;
         diary.with(|notes| notes.is_over = true);
         self.run.until("no scheduled message is pending", LIVENESS, |run| {
             Ok(run.history.with(|inner| inner.features.has_stopped))
         })?;
-        self.run.until("the cluster is whole", LIVENESS, |run| evidence::is_settled(&run.keeper.stores()))?;
+        self.run.until("the cluster is healthy", LIVENESS, |run| evidence::is_settled(&run.keeper.stores()))?;
         self.run.settle()
     }
 
     pub(super) fn verdict(&self) -> Result<Vec<String>> {
-        let in_office = self.in_office.as_ref().context("the cut did not come to its end")?;
+        let in_office = self.in_office.as_ref().context("the run stopped before the partition ended")?;
         let mut evidence = self.run.evidence()?;
         self.diary.with(|notes| {
             let cut = notes.cut_from.unwrap_or_default()..notes.cut_to.unwrap_or_default();

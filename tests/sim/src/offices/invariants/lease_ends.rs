@@ -11,11 +11,11 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let mut wrong = Vec::new();
     for (begun, request) in deeds.chain(creations).filter(|(begun, _)| *begun > over) {
         if let Some((room, entry)) = case.in_office.places(request).pop() {
-            wrong.push(format!("seq {} of {room} was begun {:?} into the cut", entry.seq, begun - case.cut.start));
+            wrong.push(format!("seq {} of {room} was begun {:?} into the partition", entry.seq, begun - case.cut.start));
         }
     }
     if case.story.length > TROUBLE && case.notes.alone_at.is_none_or(|at| at > case.cut.start + TROUBLE) {
-        wrong.push(format!("cut off at {:?}, the record says so at {:?}", case.cut.start, case.notes.alone_at));
+        wrong.push(format!("partitioned at {:?}, but the audit log records it at {:?}", case.cut.start, case.notes.alone_at));
     }
     wrong
 }

@@ -15,6 +15,6 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let outside = case.history.done.iter().filter(|done| PEOPLE[done.client] != OFFICE && done.begun > case.cut.start);
     let early = outside.filter(|done| case.is_of_office(&done.room) && done.acked_before(until).is_some());
     early
-        .map(|done| format!("{done:?} was acked outside, and the office was cut off at {:?}", case.cut.start))
+        .map(|done| format!("{done:?} was acked outside, and the office was partitioned at {:?}", case.cut.start))
         .collect()
 }

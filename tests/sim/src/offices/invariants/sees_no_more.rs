@@ -32,7 +32,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
             (false, is_crossed) => is_crossed,
         };
         if is_out {
-            wrong.push(format!("{done:?} is of somebody who was revoked at {revoked:?}"));
+            wrong.push(format!("{done:?} is from a user who was revoked at {revoked:?}"));
         }
     }
     wrong

@@ -25,7 +25,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
             && !there.any(|done| is_room(&done.room) && done.begun >= from && done.acked_before(to).is_some())
         {
             let side = if in_office { "in the office" } else { "outside" };
-            wrong.push(format!("nothing was acked {side} in {what}, {during:?} into the cut"));
+            wrong.push(format!("nothing was acked {side} in {what}, {during:?} into the partition"));
         }
     };
     let is = |place: Place| move |room: &String| *room == case.notes.rooms[&place];
@@ -42,7 +42,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     for person in [REVOKED_IN_OFFICE, REVOKED_OUTSIDE] {
         let gets_no_ack = person == REVOKED_IN_OFFICE && case.story.is_strict;
         if !gets_no_ack && !case.notes.revoked.contains_key(&person) {
-            wrong.push(format!("client{person} could not be revoked during the cut"));
+            wrong.push(format!("client{person} could not be revoked during the partition"));
         }
     }
     wrong
